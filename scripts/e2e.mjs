@@ -55,8 +55,8 @@ function prepareContainers() {
     );
   if (process.env.BASE_IMAGE !== undefined) return {};
   const image = `kubelab/base:${baseTag()}`;
-  const present = spawnSync('docker', ['image', 'inspect', image], { stdio: 'ignore' }).status === 0;
-  if (!present) runOrExit('sh', [join(root, 'scripts/build-base.sh'), image]);
+  const imageExists = spawnSync('docker', ['image', 'inspect', image], { stdio: 'ignore' }).status === 0;
+  if (!imageExists) runOrExit('sh', [join(root, 'scripts/build-base.sh'), image]);
   return { BASE_IMAGE: image };
 }
 

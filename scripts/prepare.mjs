@@ -79,8 +79,8 @@ export function install({ development = true } = {}) {
     else args.push('--omit=dev', ...productWorkspaces.map((path) => `--workspace=./${path}`));
     // On Windows, `npm` is a batch file that only a shell can start.
     const npmCliPath = process.env.npm_execpath;
-    const [command, ...prefix] = npmCliPath?.endsWith('npm-cli.js') ? [process.execPath, npmCliPath] : ['npm'];
-    run(command, [...prefix, ...args], 'npm could not install the packages');
+    const [command, ...prefixArgs] = npmCliPath?.endsWith('npm-cli.js') ? [process.execPath, npmCliPath] : ['npm'];
+    run(command, [...prefixArgs, ...args], 'npm could not install the packages');
   });
 }
 

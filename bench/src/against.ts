@@ -133,14 +133,14 @@ function measureProcesses(checkout: string): Promise<Metrics> {
   });
 }
 
-interface Result extends ReturnType<typeof describeMachine> {
+interface Comparison extends ReturnType<typeof describeMachine> {
   /** The baseline commit. */
   readonly against: string;
   /** For each metric, its value in every round: `ours` for this checkout, `theirs` for the baseline. */
   readonly rows: readonly { title: string; ours: readonly number[]; theirs: readonly number[] }[];
 }
 
-function formatTable(result: Result): string {
+function formatTable(result: Comparison): string {
   const formatRow = (title: string, ...cells: string[]) =>
     title.padEnd(38) + cells.map((cell) => cell.padStart(10)).join('');
   const lines = result.rows.map(({ title, ours, theirs }) => {

@@ -14,7 +14,7 @@ interface EnvtestOptions {
   readonly assets: string | undefined;
 }
 
-interface Round {
+interface RoundResult {
   readonly readyMs: number;
   readonly stopMs: number;
   readonly memoryMiB: number;
@@ -26,7 +26,7 @@ interface Round {
  */
 export async function benchEnvtest({ root, rounds, json, assets }: EnvtestOptions): Promise<void> {
   const tempDirectory = mkdtempSync(join(tmpdir(), 'kubelab-bench-'));
-  const configurations: { name: string; folder: string; env: object; roundResults: Round[] }[] = [
+  const configurations: { name: string; folder: string; env: object; roundResults: RoundResult[] }[] = [
     { name: 'kubelab', folder: tempDirectory, env: {}, roundResults: [] },
     {
       name: 'kubelab, all controllers',
@@ -45,7 +45,7 @@ export async function benchEnvtest({ root, rounds, json, assets }: EnvtestOption
     rmSync(tempDirectory, { recursive: true, force: true });
   }
   const figures = configurations.map(({ name, roundResults }) => {
-    const medianOf = (metric: keyof Round) =>
+    const medianOf = (metric: keyof RoundResult) =>
       Math.round(median(roundResults.slice(1).map((round) => round[metric])));
     return {
       name,
@@ -65,7 +65,7 @@ export async function benchEnvtest({ root, rounds, json, assets }: EnvtestOption
   process.stdout.write(`${report}\n`);
 }
 
-async function measureRound(folder: string, env: object): Promise<Round> {
+async function measureRound(folder: string, env: object): Promise<RoundResult> {
   const { startEtcd, startApiserver, callApi, stop } = await createEnvironment(folder);
   try {
     const startedMs = performance.now();
@@ -76,9 +76,9 @@ async function measureRound(folder: string, env: object): Promise<Round> {
       async () => (await callApi('GET /api/v1/namespaces/default')).code === 200,
     );
     const readyMs = performance.now() - startedMs;
-    const residentKiB = (pid: number | undefined) =>
+    const readResidentKiB = (pid: number | undefined) =>
       Number(execFileSync('ps', ['-o', 'rss=', '-p', String(pid)]));
-    const memoryMiB = (residentKiB(etcd.child.pid) + residentKiB(apiserver.child.pid)) / 1024;
+    const memoryMiB = (readResidentKiB(etcd.child.pid) + readResidentKiB(apiserver.child.pid)) / 1024;
     const stoppingMs = performance.now();
     await apiserver.stop();
     await etcd.stop();

@@ -43,11 +43,11 @@ t.test('the state says why an add-on is not ready', async (t) => {
     numberReady: 2,
   };
   const stateWith = (deployment: object, daemonSet: object = {}, pods: Pod[] = []) => {
-    const present = [
+    const installedObjects = [
       { ...store, status: { ...deploymentStatus, ...deployment } } as Deployment,
       { ...collector, status: { ...daemonSetStatus, ...daemonSet } } as DaemonSet,
     ];
-    return stateOf({ addonObjects, present, pods });
+    return stateOf({ addonObjects, installedObjects, pods });
   };
   const makePod = (nodeName: string, status: object): Pod => ({
     apiVersion: 'v1',
@@ -58,9 +58,9 @@ t.test('the state says why an add-on is not ready', async (t) => {
   });
   const crashLoopStatus = { containerStatuses: [{ state: { waiting: { reason: 'CrashLoopBackOff' } } }] };
 
-  t.equal(stateOf({ addonObjects, present: [], pods: [] }).state, 'disabled');
+  t.equal(stateOf({ addonObjects, installedObjects: [], pods: [] }).state, 'disabled');
   t.strictSame(stateWith({}), { state: 'ready', reasons: [] });
-  t.match(stateOf({ addonObjects, present: addonObjects.slice(1), pods: [] }).reasons, [
+  t.match(stateOf({ addonObjects, installedObjects: addonObjects.slice(1), pods: [] }).reasons, [
     'Deployment kube-system/log-store is missing',
     'DaemonSet kube-system/log-collector is waiting for the controller-manager',
   ]);

@@ -127,7 +127,7 @@ t.test('a volume in any state is saved or named', async (t) => {
     status: { phase },
   });
   const phases = ['Pending', 'Available', 'Bound', 'Released', 'Failed'];
-  const remaining = [
+  const existingVolumes = [
     ...phases.map((phase) => makeLocalVolume(phase, phase)),
     makeLocalVolume('unused', 'Bound'),
     makeLocalVolume('foreign', 'Available', { hostPath: { path: '/srv' } }),
@@ -145,13 +145,13 @@ t.test('a volume in any state is saved or named', async (t) => {
       nodes: ['node-1'],
       respondingNodes: ['node-1'],
       isFolderShared,
-      present: async () => remaining,
+      listVolumes: async () => existingVolumes,
       read: async function* (_node, { volume }) {
         if (pathsWithData.includes(volume)) yield { head: null, payload: makeEntry(volume, 'directory') };
         if (volume === 'volumes/Bound') yield { head: { isGap: true, text: 'shrank' }, payload: Buffer.of() };
       },
     });
-    await buffer(saver.readEntries([...remaining, ...deletedDuringBackup]));
+    await buffer(saver.readEntries([...existingVolumes, ...deletedDuringBackup]));
     t.strictSame([...saver.saved], pathsWithData);
     t.strictSame(
       saver.gaps.toArray().map((gap) => /(\w+):/.exec(gap)?.[1]),
@@ -182,7 +182,7 @@ async function recordRestoreCalls(t: Test, failingStep: string, reason?: RegExp)
       provide: makeStep('provide d'),
       ...stepsOf('v'),
     }),
-    revision: async () => 0,
+    fetchRevision: async () => 0,
     halt: makeStep('halt'),
     resume: makeStep('resume'),
     close: makeStep('close'),

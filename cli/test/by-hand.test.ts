@@ -17,9 +17,9 @@ import {
   requireInstance,
   withInstance,
 } from '../src/features/by-hand/plan.js';
-import { factsOf, problemsOf, startProblem, staticPodProblem } from '../src/features/by-hand/problems.js';
+import { factsOf, findProblems, startProblem, staticPodProblem } from '../src/features/by-hand/problems.js';
 import { findComponentProcesses } from '../src/features/by-hand/processes.adapter.js';
-import { progressOf, steps } from '../src/features/by-hand/steps.js';
+import { findTutorialProgress, steps } from '../src/features/by-hand/steps.js';
 
 const world = createRealWorld({ host: 'test' });
 const clusterWithoutComponents = emptyCluster(10_443, '/checkout/.kubelab-hand');
@@ -51,15 +51,15 @@ t.test('the steps are the numbered sections of the guide', async (t) => {
 });
 
 t.test('the next step follows the last finished step; only required steps count as skipped', async (t) => {
-  t.match(progressOf(makeFacts({})).nextStep, { number: 2 });
+  t.match(findTutorialProgress(makeFacts({})).nextStep, { number: 2 });
   const objects = { hasDeployment: true, hasNode: true, hasBoundPod: false };
   t.match(
-    progressOf({ ...makeFacts({ ...etcdAndApiserver, 'controller-manager-0': up }), objects }).nextStep?.command,
+    findTutorialProgress({ ...makeFacts({ ...etcdAndApiserver, 'controller-manager-0': up }), objects }).nextStep?.command,
     /binding \|/,
   );
   const clusterFacts = makeFacts({ ...etcdAndApiserver, 'controller-manager-0': up, 'node-1': up });
-  t.match(progressOf(clusterFacts).nextStep, { number: 10, command: 'kubelab by-hand start kube-proxy-1' });
-  t.strictSame(problemsOf(clusterFacts), [
+  t.match(findTutorialProgress(clusterFacts).nextStep, { number: 10, command: 'kubelab by-hand start kube-proxy-1' });
+  t.strictSame(findProblems(clusterFacts), [
     "step 8 (The scheduler) was skipped, so pods are not scheduled: 'kubelab by-hand start scheduler-0'",
   ]);
 });
@@ -68,7 +68,7 @@ t.test(
   'the check names a component that is down, unresponsive or not ready, and a port in use',
   async (t) => {
     const apiserverProblems = (state: Partial<ComponentFacts>) =>
-      problemsOf(makeFacts({ ...etcdAndApiserver, 'apiserver-0': state })).join('\n');
+      findProblems(makeFacts({ ...etcdAndApiserver, 'apiserver-0': state })).join('\n');
     t.equal(apiserverProblems(up), '');
     t.match(
       apiserverProblems({ ...stoppedState, lastError: 'no space' }),
@@ -81,7 +81,7 @@ t.test(
     );
     t.match(apiserverProblems({ takenPort: 10_444 }), /^port 10444, which apiserver-0 needs, is in use/);
     t.match(
-      problemsOf(makeFacts({ ...etcdAndApiserver, 'apiserver-0': { ...stoppedState, isStatic: true } })).join(),
+      findProblems(makeFacts({ ...etcdAndApiserver, 'apiserver-0': { ...stoppedState, isStatic: true } })).join(),
       /start node-1'/,
     );
   },
@@ -97,7 +97,7 @@ t.test('a learner does not count for the quorum, and a promoted member does', as
     startError(withoutQuorum, 'scheduler-0'),
     /no quorum: it needs 2 of 2 members and has 1.*start etcd-raft-1'/,
   );
-  t.match(problemsOf(withoutQuorum)[0], /^etcd has no quorum/, 'the cause comes first');
+  t.match(findProblems(withoutQuorum)[0], /^etcd has no quorum/, 'the cause comes first');
   t.equal(startError(withoutQuorum, 'etcd-raft-1'), undefined, 'the missing member may start');
 });
 
@@ -130,7 +130,7 @@ t.test(
     t.equal(kubectlAddress(withInstance(apiserverOnlyCluster, requireInstance(clusterWithoutComponents, 'endpoint-0'))).port, 10_443);
     const flags = buildComponentFlags(apiserverOnlyCluster, requireInstance(clusterWithoutComponents, 'dashboard-0'), {
       root: '/checkout',
-      pageHost: '0.0.0.0',
+      dashboardHost: '0.0.0.0',
     });
     t.match(Object.fromEntries(flags), { 'plain-listen': '0.0.0.0:10499', listen: '127.0.0.1:10500' });
   },

@@ -49,15 +49,15 @@ async function loadCluster(directory: string): Promise<KnownCluster> {
   return found;
 }
 
-const processes = { port: 7443, nodes: 0, hollowNodes: 0, dataDirectory: hostDirectory, startedAtMs: 1 };
+const processCluster = { port: 7443, nodes: 0, hollowNodes: 0, dataDirectory: hostDirectory, startedAtMs: 1 };
 const readClusterFiles = () =>
   ['cluster.json', 'kubeconfig', 'pki/ca.crt', 'pki/admin.key'].map((file) =>
     readFileSync(join(hostDirectory, file), 'utf8'),
   );
 
 t.test('set-up leaves the files of a running cluster of processes alone', async (t) => {
-  await preparePki(world, processes);
-  await writeCluster(world, processes);
+  await preparePki(world, processCluster);
+  await writeCluster(world, processCluster);
   await world.disk.writeFileAtomic(join(hostDirectory, 'supervisor.pid'), '1\n');
   const lock = await world.disk.lock(hostDirectory, { holder: 'the test', waitMs: 0 });
   const originalFiles = readClusterFiles();
@@ -148,7 +148,7 @@ t.test('commands prefer a running cluster (processes first), then the one starte
   const published = { prefix: '', ports: { 6495: composeSupervisor.address.port }, address: '127.0.0.1' };
   await writeCluster(world, { ...(await loadCluster(`${hostDirectory}/compose`)).cluster, published, startedAtMs: 2 });
   const chosen = async (startedAtMs: number) => {
-    await writeCluster(world, { ...processes, port, startedAtMs });
+    await writeCluster(world, { ...processCluster, port, startedAtMs });
     return (await selectCluster(world, hostDirectory))?.cluster.containers === true ? 'compose' : 'processes';
   };
   t.equal(await chosen(1), 'processes', 'both run');

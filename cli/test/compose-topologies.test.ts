@@ -42,7 +42,7 @@ const defaultCluster: ClusterOptions = {
 };
 
 const addChange = (kind: string, own = {}): Change => ({ action: 'add', kind, own });
-const remove = (name: string): Change => ({ action: 'remove', name, force: false });
+const removeChange = (name: string): Change => ({ action: 'remove', name, force: false });
 
 function applyChanges(cluster: ClusterOptions, ...changes: readonly Change[]): ClusterOptions {
   return changes.reduce((currentCluster, change) => {
@@ -58,7 +58,7 @@ t.test('no change alters a service that stays, so Compose recreates none', async
     new Map(buildComponentServices(topologyOfFile(cluster)).map(({ name, fields }) => [name, fields]));
   const changes = [
     ...['kubelet', 'etcd-raft', 'apiserver', 'scheduler', 'controller-manager'].map((kind) => addChange(kind)),
-    ...['node-1', 'etcd-raft-0', 'apiserver-0', 'scheduler-0', 'node-2'].map(remove),
+    ...['node-1', 'etcd-raft-0', 'apiserver-0', 'scheduler-0', 'node-2'].map(removeChange),
   ];
   let cluster = defaultCluster;
   for (const change of changes) {
@@ -90,7 +90,7 @@ t.test('the topology file adds services, and keeps removed ones for Docker to de
   t.ok(services.supervisor.volumes.includes('pki-node-3:/identities/node-3'));
   t.hasProps(volumes, ['node-3', 'pki-node-3', 'etcd-raft-3']);
 
-  const shrunk = applyChanges(grownCluster, remove('node-1'), remove('etcd-raft-3'), addChange('kubelet', { cpu: '2' }));
+  const shrunk = applyChanges(grownCluster, removeChange('node-1'), removeChange('etcd-raft-3'), addChange('kubelet', { cpu: '2' }));
   const shrunkServices = parseCompose(topologyFile(baseTopology, shrunk, parseTopologyServices(baseTopology, grownFileText))).services;
   t.match(shrunkServices['etcd-raft-3'], { profiles: ['removed'], image: String });
   t.strictSame(shrunkServices.supervisor, services.supervisor, 'the supervisor service is unchanged');
@@ -99,7 +99,7 @@ t.test('the topology file adds services, and keeps removed ones for Docker to de
 
 t.test('a custom program is mounted, even if its service is in the compose file', async (t) => {
   const program = { path: 'bin/kube-scheduler', args: ['$(KUBECONFIG)'] };
-  const cluster = applyChanges(defaultCluster, remove('scheduler-1'), addChange('scheduler', { program }));
+  const cluster = applyChanges(defaultCluster, removeChange('scheduler-1'), addChange('scheduler', { program }));
   const { command, volumes } = parseCompose(topologyFile(baseTopology, cluster, parseTopologyServices(baseTopology, '')))
     .services['scheduler-1'];
   t.ok(volumes.includes('./bin/kube-scheduler:/program/kube-scheduler:ro'));
@@ -153,7 +153,7 @@ t.test('the supervisor delays and erases a joining etcd member, and set-up keeps
   const driver = createContainerDriver({
     context,
     tls,
-    reissue: async () => {},
+    reissueCertificate: async () => {},
     containers,
     net,
     identities,
@@ -181,7 +181,7 @@ t.test('the supervisor delays and erases a joining etcd member, and set-up keeps
   await driver.stop('etcd-raft-1');
   await driver.erase('etcd-raft-1');
   await startsOnlyAfter(() => driver.start('etcd-raft-1'));
-  await driver.apply(applyChanges(small, addChange('etcd-raft'), remove('etcd-raft-0')));
+  await driver.apply(applyChanges(small, addChange('etcd-raft'), removeChange('etcd-raft-0')));
   t.strictSame(readdirSync(`${identities}/etcd-raft-0`), [], 'a removed member loses its keys');
   t.notOk(existsSync(`${keysFolder}/erase`));
   t.strictSame((await chooseInstances({ world, env: {} }, folder, baseTopology)).numbers, { 'etcd-raft': [1] });
@@ -191,7 +191,7 @@ t.test('new volumes start with the last topology; a file cannot change existing 
   const stateFolder = t.testdir({ old: {} });
   const text = topologyFile(
     baseTopology,
-    applyChanges(defaultCluster, addChange('etcd-raft'), remove('etcd-raft-0')),
+    applyChanges(defaultCluster, addChange('etcd-raft'), removeChange('etcd-raft-0')),
     parseTopologyServices(baseTopology, ''),
   );
   const env = parseCompose(text).services['set-up'].environment;
@@ -227,8 +227,8 @@ async function mockCliContainer(t: Test, variables: object = {}) {
   writeFileSync(`${paths.machineCopy}/pki/ca.crt`, tls.caPem);
   const cluster = { ...defaultCluster, dataDirectory: `${root}/state` };
   await writeCluster(world, cluster);
-  const printed: string[] = [];
-  const print = (composeFileValue: string) => void printed.push(composeFileValue);
+  const printedLines: string[] = [];
+  const print = (composeFileValue: string) => void printedLines.push(composeFileValue);
   const terminal = {
     print,
     progress: print,
@@ -264,7 +264,7 @@ t.test('the steps for Docker are repeated until the wrapper has run them', async
   await t.rejects(docker.requestChange(() => Promise.reject(new Error('refused'))));
   t.strictSame(readdirSync(paths.machineCopy), ['pki'], 'a refused change leaves no file of pending work');
 
-  await writeCluster(world, applyChanges(cluster, addChange('kubelet'), remove('node-1')));
+  await writeCluster(world, applyChanges(cluster, addChange('kubelet'), removeChange('node-1')));
   for (const attempt of ['first', 'second']) {
     t.ok(await (await openDockerSteps()).startJoining(attempt));
     t.strictSame(readCheckoutFile('.compose/steps').split('\n'), [
@@ -299,13 +299,13 @@ t.test('a node that Docker has failed to start can be removed without another at
   const joiningCluster = beginChange(cluster, addChange('kubelet')).cluster;
   await writeCluster(world, joiningCluster);
   t.ok(await (await openDockerSteps()).startJoining('add'));
-  await writeCluster(world, beginChange(joiningCluster, remove('node-3')).cluster);
+  await writeCluster(world, beginChange(joiningCluster, removeChange('node-3')).cluster);
   t.notOk(await (await openDockerSteps()).startJoining('remove'));
 });
 
 t.test('finishing a change starts a stopped cluster, without its removed containers', async (t) => {
   const { cluster, openDockerSteps, readCheckoutFile } = await mockCliContainer(t);
-  await writeCluster(world, applyChanges(cluster, remove('scheduler-0')));
+  await writeCluster(world, applyChanges(cluster, removeChange('scheduler-0')));
   const docker = await openDockerSteps();
   await docker.startJoining('first');
   await docker.resumeInterrupted('again');

@@ -37,13 +37,13 @@ t.setTimeout(120_000);
 
 const folder = mkdtempSync(join(tmpdir(), 'kubelab-containers-'));
 const pki = join(folder, 'pki');
-const real = createRealWorld({ host: 'test' });
+const realWorld = createRealWorld({ host: 'test' });
 let hasNetwork = true;
 const connect = (options: ConnectOptions) =>
   hasNetwork
-    ? real.network.connect(options)
+    ? realWorld.network.connect(options)
     : Promise.reject(new NetworkError('unreachable', 'no such host'));
-const world = { ...real, network: { listen: real.network.listen.bind(real.network), connect } };
+const world = { ...realWorld, network: { listen: realWorld.network.listen.bind(realWorld.network), connect } };
 const context = { world, telemetry: silentTelemetry(world, 'test', 'test'), links: createLinks() };
 
 /**
@@ -74,18 +74,18 @@ async function specOf(name: string, kind: ComponentKind): Promise<ComponentSpec>
   return { name, kind, entry, args, listen, ports: [] };
 }
 
-const requestOf = (name: string) => ({
+const makeCertRequest = (name: string) => ({
   name,
   commonName: name,
   organizations: ['kubelab:operators'],
   hosts: ['127.0.0.1'],
 });
-await ensurePki(world, pki, ['admin', 'node-1', 'kube-proxy-1'].map(requestOf));
-await reissueCertificate(world, pki, requestOf('node-1.expired'), { expired: true });
+await ensurePki(world, pki, ['admin', 'node-1', 'kube-proxy-1'].map(makeCertRequest));
+await reissueCertificate(world, pki, makeCertRequest('node-1.expired'), { expired: true });
 const tls = await readOperatorTls(world, pki);
 const specs = [await specOf('node-1', 'kubelet'), await specOf('kube-proxy-1', 'kube-proxy')];
 const processHost = {
-  world: real,
+  world: realWorld,
   log: context.telemetry.log,
   node: process.execPath,
   root: folder,
@@ -94,7 +94,7 @@ const processHost = {
 };
 const fakeContainers = new Map(specs.map((spec) => [spec.name, new ManagedProcess(processHost, spec)]));
 const port = await findFreePort();
-const reissued: string[] = [];
+const reissuedNames: string[] = [];
 const recordedSteps = t.capture(context.telemetry.tracer, 'recordStep');
 const supervisor = await startContainerSupervisor({
   context,
@@ -102,7 +102,7 @@ const supervisor = await startContainerSupervisor({
   specs,
   address: local(port),
   api: 'https://127.0.0.1:6443',
-  reissue: async (name) => void reissued.push(name),
+  reissueCertificate: async (name) => void reissuedNames.push(name),
 });
 const cluster: ClusterOptions = {
   port: 6443,
@@ -113,7 +113,7 @@ const cluster: ClusterOptions = {
   fromMachine: true,
   published: { prefix: '', ports: { 6495: port }, address: '127.0.0.1' },
 };
-const client = connectSupervisor({ ...context, world: real }, cluster, tls);
+const client = connectSupervisor({ ...context, world: realWorld }, cluster, tls);
 
 t.teardown(async () => {
   await Promise.all([client.close(), supervisor.close()]);
@@ -192,19 +192,19 @@ t.test('an expired certificate is shown, and `kubelab renew` replaces it', async
   await t.rejects(sendControl('kill', 'node-1'), /run 'kubelab renew node-1'/);
   await sendControl('renew', 'node-1');
   await supervisor.untilReady();
-  t.strictSame(reissued, ['node-1']);
+  t.strictSame(reissuedNames, ['node-1']);
 });
 
 t.test('a container paused or stopped by Docker is reported with the command to resume it', async (t) => {
   const container = fakeContainers.get('kube-proxy-1');
   container?.pause();
   // Hides the load in /proc: on an overloaded machine, a paused container may only be busy.
-  world.disk = { ...real.disk, readFile: async () => new Uint8Array() };
+  world.disk = { ...realWorld.disk, readFile: async () => new Uint8Array() };
   t.match(await statusOf('kube-proxy-1'), {
     state: 'paused',
     needsDocker: "'docker compose unpause kube-proxy-1'",
   });
-  world.disk = real.disk;
+  world.disk = realWorld.disk;
   await container?.stop(1_000);
   t.match(await statusOf('kube-proxy-1'), { needsDocker: "'docker compose start kube-proxy-1'" });
   hasNetwork = false;

@@ -69,8 +69,8 @@ t.test('incompatible node settings are refused', async (t) => {
 });
 
 t.test('the dashboard link of a published cluster is HTTPS by default', async (t) => {
-  const pem = (name: string) => readFileSync(pathTo(`state/pki/${name}`));
-  const tls = { cert: pem('dashboard-0.crt'), key: pem('dashboard-0.key') };
+  const readPem = (name: string) => readFileSync(pathTo(`state/pki/${name}`));
+  const tls = { cert: readPem('dashboard-0.crt'), key: readPem('dashboard-0.key') };
   const server = createServer(tls, (_request, response) => void response.end('{"token":"once"}'));
   t.teardown(() => server.close());
   await new Promise<void>((listening) => server.listen(0, '127.0.0.1', listening));
@@ -90,17 +90,17 @@ t.test(
       `--kubeconfig=${tempDirectory}/kubeconfig`,
       `--nodes-folder=${tempDirectory}/nodes`,
     ];
-    const runtimeAfter = async (runtimeFlag: string) => {
+    const runtimeAfterSetUp = async (runtimeFlag: string) => {
       await runKubelab('--data', `${tempDirectory}/state`, 'set-up-containers', ...flags, `--runtime=${runtimeFlag}`);
       return readFileSync(`${tempDirectory}/nodes/runtime`, 'utf8').trim();
     };
-    t.equal(await runtimeAfter(''), 'namespace');
+    t.equal(await runtimeAfterSetUp(''), 'namespace');
     writeFileSync(
       `${tempDirectory}/state/cluster.json`,
       JSON.stringify({ port: 6443, nodes: 2, containers: true }),
     );
-    t.equal(await runtimeAfter(''), 'process', 'earlier versions did not record the runtime');
-    t.equal(await runtimeAfter('namespace'), 'namespace');
-    t.equal(await runtimeAfter(''), 'namespace');
+    t.equal(await runtimeAfterSetUp(''), 'process', 'earlier versions did not record the runtime');
+    t.equal(await runtimeAfterSetUp('namespace'), 'namespace');
+    t.equal(await runtimeAfterSetUp(''), 'namespace');
   },
 );

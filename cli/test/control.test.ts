@@ -76,7 +76,7 @@ t.test('writes during a kill are counted; a write without a response is retried'
   const stopping = probe.stop();
   await simulation.run({ untilMs: 1_100 });
   const writes = await stopping;
-  t.match(writes, { failedCount: 0, repeated: 1, hasLostWrite: false });
+  t.match(writes, { failedCount: 0, retriedCount: 1, hasLostWrite: false });
   t.ok(writes.count > 20);
   t.match(
     describeWrites(writes),

@@ -86,7 +86,7 @@ class TestNode extends SimulatedCluster {
       metadata: { name: 's', namespace: 'default' },
       stringData: { key: 'word' },
     });
-    await node.restart();
+    await node.restartKubelet();
     t.teardown(async () => {
       node.#manager?.stop();
       await node.runUntilDone(() => node.apiserver.stop());
@@ -99,7 +99,7 @@ class TestNode extends SimulatedCluster {
     return this.#manager;
   }
 
-  async restart(): Promise<void> {
+  async restartKubelet(): Promise<void> {
     this.#manager?.stop();
     const { world } = this;
     const log = this.errorRecordingLogger('kubelet');
@@ -275,21 +275,21 @@ t.test(
     t.strictSame(node.taken(), ['expand']);
     t.match(await node.get(claimKind, 'c'), { status: { capacity: { storage: '2Gi' } } });
 
-    await node.restart();
+    await node.restartKubelet();
     t.strictSame(node.woken.sort(), ['default/a', 'default/b']);
     await node.runUntilDone(() => node.manager.tearDown('default/a'));
     await node.runUntilDone(() => node.manager.tearDown('default/b', podB.metadata.uid));
     t.strictSame(node.taken(), ['notify', 'unpublish']);
     const { nodeUnstageVolume } = node.plugin;
     node.plugin.nodeUnstageVolume = () => Promise.reject(new GrpcError(13, 'busy'));
-    await node.restart();
+    await node.restartKubelet();
     await t.rejects(
       node.runUntilDone(() => node.manager.tearDown('default/b')),
       /UnmountDevice failed .* code = Internal desc = busy/,
     );
     t.strictSame(await node.volumesInUse(), [uniqueVolumeName(volumeId)]);
     Object.assign(node.plugin, { nodeUnstageVolume });
-    await node.restart();
+    await node.restartKubelet();
     node.taken();
     await node.runUntilDone(() => node.manager.tearDown('default/b'));
     t.strictSame([node.taken(), await node.volumesInUse(), node.errors], [['unpublish', 'unstage'], undefined, []]);

@@ -20,7 +20,7 @@ const runEnvtest = (env: object, ...args: string[]) =>
 const assetsFolder = runEnvtest({}).stdout.trimEnd();
 
 const corePath = '/api/v1/namespaces/default';
-const rbac = '/apis/rbac.authorization.k8s.io/v1/namespaces/default';
+const rbacPath = '/apis/rbac.authorization.k8s.io/v1/namespaces/default';
 const objectNamed = (name: string, extraMetadata: object = {}) => ({ metadata: { name, ...extraMetadata } });
 const makePod = (name: string, privileged = false) => ({
   ...objectNamed(name),
@@ -61,11 +61,11 @@ t.test('the etcd and kube-apiserver replacements behave as envtest expects', asy
   );
   t.match(kubectl.stdout, /first +0\/1 +Pending/, 'the built-in kubectl reads the kubeconfig');
   const apiGroup = 'rbac.authorization.k8s.io';
-  await callApi(`POST ${rbac}/roles`, {
+  await callApi(`POST ${rbacPath}/roles`, {
     ...objectNamed('writer'),
     rules: [{ apiGroups: [''], resources: ['configmaps'], verbs: ['create', 'patch'] }],
   });
-  await callApi(`POST ${rbac}/rolebindings`, {
+  await callApi(`POST ${rbacPath}/rolebindings`, {
     ...objectNamed('writer'),
     roleRef: { apiGroup, kind: 'Role', name: 'writer' },
     subjects: [{ apiGroup, kind: 'User', name: 'ada' }],
@@ -195,13 +195,13 @@ t.test('flags are parsed in the same way as by the upstream kube-apiserver', asy
   t.equal(flags.getBoolean('allow-privileged', false), true);
   t.throws(() => parseFlags('--allow-privileged false'), /'false' is not a flag/);
   t.throws(() => parseFlags('--cert-dir'), /needs a value/);
-  const plugins = (line: string) =>
+  const enabledPlugins = (line: string) =>
     [...readPlugins(parseFlags(line), warn)].flatMap(([name, isOn]) => (isOn ? [name] : []));
-  t.strictSame(plugins('--admission-control=Priority,AlwaysPullImages --allow-privileged'), ['Priority']);
-  t.notOk(plugins('').includes('NodeRestriction'));
-  t.throws(() => plugins('--allow-privileged=yes'), /true or false/);
-  t.throws(() => plugins('--disable-admission-plugins=RoleEscalation'), /no admission plugin/);
-  t.throws(() => plugins('--enable-admission-plugins=Priority --disable-admission-plugins=Priority'), /both/);
+  t.strictSame(enabledPlugins('--admission-control=Priority,AlwaysPullImages --allow-privileged'), ['Priority']);
+  t.notOk(enabledPlugins('').includes('NodeRestriction'));
+  t.throws(() => enabledPlugins('--allow-privileged=yes'), /true or false/);
+  t.throws(() => enabledPlugins('--disable-admission-plugins=RoleEscalation'), /no admission plugin/);
+  t.throws(() => enabledPlugins('--enable-admission-plugins=Priority --disable-admission-plugins=Priority'), /both/);
   t.strictSame(warnings, [
     '--constructor has no effect in kubelab',
     'the admission plugin AlwaysPullImages has no effect in kubelab',

@@ -7,7 +7,7 @@ import t from 'tap';
 import { excludeClientNode, clientNode } from '../src/features/failover/cluster/client-node.js';
 import { strictConfig, withOverrides } from '../src/features/failover/cluster/config.js';
 import { describeDifferences, requireStrict } from '../src/features/failover/cluster/fidelity.js';
-import { requireMachine } from '../src/features/failover/cluster/requirements.js';
+import { checkMachineRequirements } from '../src/features/failover/cluster/requirements.js';
 import { planStorage } from '../src/features/failover/cluster/storage-plan.js';
 import { clientKey } from '../src/features/failover/contract.js';
 import { readFailoverTest } from '../src/features/failover/file/read.js';
@@ -35,17 +35,17 @@ const workload = (replicas: number, spec: object = {}, { kind = 'Deployment', na
     template: { metadata: { labels: { app: name } }, spec: { containers: [{ name }], ...spec } },
   },
 });
-const required = (rules: object) => ({ requiredDuringSchedulingIgnoredDuringExecution: rules });
+const requiredRules = (rules: object) => ({ requiredDuringSchedulingIgnoredDuringExecution: rules });
 const term = (topologyKey: string, app = 'web') => ({ topologyKey, labelSelector: { matchLabels: { app } } });
 const antiAffinity = (key: string, app?: string) => ({
-  affinity: { podAntiAffinity: required([term(key, app)]) },
+  affinity: { podAntiAffinity: requiredRules([term(key, app)]) },
 });
 const spread = (key: string, overrides: object = {}) => ({
   topologySpreadConstraints: [{ ...term(key), maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule', ...overrides }],
 });
 const withNodeAffinity = (key: string, operator: string, nodeLabelValues: readonly string[] = []) => ({
   affinity: {
-    nodeAffinity: required({ nodeSelectorTerms: [{ matchExpressions: [{ key, operator, values: nodeLabelValues }] }] }),
+    nodeAffinity: requiredRules({ nodeSelectorTerms: [{ matchExpressions: [{ key, operator, values: nodeLabelValues }] }] }),
   },
 });
 /** Returns the planned nodes, without the last node, which is reserved for the test client. */
@@ -90,7 +90,7 @@ t.test('nodes get the labels and the capacity that the workloads need', async (t
     (await workersOf(...manifests)).map((node) => valueAt(node, 'labels', key) ?? '-').join('');
   const workloadInPool = (pool: string) => workload(1, { nodeSelector: { pool } }, { name: pool });
   t.equal(await nodeLabelValues(zone, workload(3, antiAffinity(zone))), 'abcd');
-  t.equal(await nodeLabelValues(zone, workload(2, { affinity: { podAffinity: required([term(zone)]) } })), 'aaa');
+  t.equal(await nodeLabelValues(zone, workload(2, { affinity: { podAffinity: requiredRules([term(zone)]) } })), 'aaa');
   t.equal(
     await nodeLabelValues(zone, workload(2, { ...spread(zone), ...withNodeAffinity(zone, 'In', ['x', 'y']) })),
     'xyxy',
@@ -126,10 +126,10 @@ t.test('a substitute StorageClass is planned for each class name that the manife
     provisioner,
   });
   const existingClasses = ['standard', 'mine'].map((name) => storageClass(name, 'kubelab.dev/local'));
-  const plan = async (manifests: object[], fields?: object) =>
+  const planStorageFor = async (manifests: object[], fields?: object) =>
     planStorage(await readTest(manifests, fields), existingClasses, true);
   const types = async (manifests: object[], fields?: object) =>
-    (await plan(manifests, fields)).classes
+    (await planStorageFor(manifests, fields)).classes
       .map(({ metadata, provisioner }) => `${metadata.name}=${/disk|local/.exec(provisioner)}`)
       .join();
   t.equal(
@@ -153,8 +153,8 @@ t.test('a substitute StorageClass is planned for each class name that the manife
     await types([makePvc(), makePvc('gp3')], { storage: { default: 'local', classes: { gp3: 'local' } } }),
     'gp3=local,kubelab-test-default=local',
   );
-  t.strictSame((await plan([makePvc('efs', 'ReadWriteMany')])).classes[0]?.parameters, { shared: 'true' });
-  t.strictSame(await plan([makePvc(), makePvc('gp3'), makePvc('standard')], { strict: false }), {
+  t.strictSame((await planStorageFor([makePvc('efs', 'ReadWriteMany')])).classes[0]?.parameters, { shared: 'true' });
+  t.strictSame(await planStorageFor([makePvc(), makePvc('gp3'), makePvc('standard')], { strict: false }), {
     classes: [],
     missingClasses: ['gp3'],
     shared: [],
@@ -190,7 +190,7 @@ t.test('the machine is checked for what the chosen faults need', async (t) => {
         command: 'sh',
         args: ['-c', 'if grep -q numgen; then echo "Error: unsupported" >&2; exit 1; fi'],
       });
-    return requireMachine(
+    return checkMachineRequirements(
       { uid: 1000, world: { ...world, disk, processes: { ...world.processes, run } } },
       await readTest([], fields),
     );

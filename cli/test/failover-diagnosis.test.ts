@@ -5,7 +5,7 @@
 import t from 'tap';
 import { diagnoseFixture, failsBetween, makePod, type Scene, webEvents, workload } from './failover-evidence.js';
 
-const rollout = { fault: 'rolling-restart', rule: 'no-errors', targetPods: ['web-a', 'web-b'] } as const;
+const rolloutFailure = { fault: 'rolling-restart', rule: 'no-errors', targetPods: ['web-a', 'web-b'] } as const;
 const freezeFailure = { fault: 'freeze', rule: 'recovers' } as const;
 const stopsAt = (seconds: number, code = 0) =>
   `0 ready, 10 ready terminating, ${seconds} terminating exit=${code}`;
@@ -63,7 +63,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
   [
     'no-shutdown-delay',
     {
-      ...rollout,
+      ...rolloutFailure,
       workloads: [workload('web', { lifecycle: {} })],
       pods: rolloutPods(10.3),
       client: failsBetween(10, 11),
@@ -71,12 +71,12 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
   ],
   [
     'requests-dropped',
-    { ...rollout, pods: rolloutPods(15.3), client: failsBetween(14.9, 15.1, 'ms=6000 ECONNRESET') },
+    { ...rolloutFailure, pods: rolloutPods(15.3), client: failsBetween(14.9, 15.1, 'ms=6000 ECONNRESET') },
   ],
   [
     'grace-period-too-short',
     {
-      ...rollout,
+      ...rolloutFailure,
       workloads: [workload('web', {}, { spec: { containers: [], terminationGracePeriodSeconds: 3 } })],
       pods: rolloutPods(15.3, 137),
       client: failsBetween(14.9, 15.1, 'ms=6000 ECONNRESET'),
@@ -85,7 +85,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
   [
     'no-shutdown-delay?',
     {
-      ...rollout,
+      ...rolloutFailure,
       workloads: [workload('web', {}, { spec: { containers: [{ name: 'proxy' }] } })],
       pods: [makePod('web-a', stopsAt(15.3)), makePod('web-b')],
       client: failsBetween(10.1, 11, 'status 503'),
@@ -93,16 +93,16 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
   ],
   [
     'connections-not-drained?',
-    { ...rollout, pods: rolloutPods(15.3), client: failsBetween(14.9, 15.1, 'ECONNRESET') },
+    { ...rolloutFailure, pods: rolloutPods(15.3), client: failsBetween(14.9, 15.1, 'ECONNRESET') },
   ],
   [
     'ready-too-early?',
-    { ...rollout, pods: rolloutPods(15.3), client: failsBetween(10.5, 18, 'status 503', 2) },
+    { ...rolloutFailure, pods: rolloutPods(15.3), client: failsBetween(10.5, 18, 'status 503', 2) },
   ],
   [
     'no-readiness-probe',
     {
-      ...rollout,
+      ...rolloutFailure,
       workloads: [workload('web', { readinessProbe: undefined })],
       pods: [
         makePod('web-a'),
@@ -138,7 +138,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
   [
     'rollout-stops-all',
     {
-      ...rollout,
+      ...rolloutFailure,
       workloads: [workload('web', {}, { strategy: { type: 'Recreate' } })],
       pods: [...bothWebPods(stopsAt(15.3)), makePod('web-c', '16, 20 ready')],
       client: failsBetween(15, 21),
@@ -146,7 +146,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
   ],
   [
     'no-room-to-surge',
-    { ...rollout, rule: 'completes', pods: [...bothWebPods('0 ready'), makePod('web-c', '11 pending')] },
+    { ...rolloutFailure, rule: 'completes', pods: [...bothWebPods('0 ready'), makePod('web-c', '11 pending')] },
   ],
   [
     'budget-blocks-drain',
@@ -240,7 +240,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
   ['data-not-persistent', { ...losesWritesFrom(0), workloads: [workload('web', {}, { replicas: 1 })] }],
   [
     'overload?',
-    { ...rollout, pods: rolloutPods(15.3), overload: 'load 30', client: failsBetween(11, 40, 'timeout', 2) },
+    { ...rolloutFailure, pods: rolloutPods(15.3), overload: 'load 30', client: failsBetween(11, 40, 'timeout', 2) },
   ],
   [
     'single-replica? overload?',
@@ -250,7 +250,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
   [
     'unknown?',
     {
-      ...rollout,
+      ...rolloutFailure,
       workloads: [workload('web', { lifecycle: {}, readinessProbe: undefined })],
       pods: rolloutPods(10.3),
       client: failsBetween(50, 51),

@@ -13,12 +13,12 @@ const { disk } = createRealWorld({ host: 'test' });
 const examplesFolder = fileURLToPath(new URL('../../../examples/failover', import.meta.url));
 const path = join(examplesFolder, 'web/test.yaml');
 const applicationYaml = 'manifests: [naive-app.yaml]\nworkload: deploy/web\n';
-const probe = 'client: { http: "http://web/" }\n';
+const probeYaml = 'client: { http: "http://web/" }\n';
 const readTest = (text: string) => readFailoverTest(disk, { path, text }, { isNewCluster: true });
-const catchError = (reading: Promise<unknown>) => reading.catch((error: unknown) => error);
+const catchError = (pendingRead: Promise<unknown>) => pendingRead.catch((error: unknown) => error);
 
 t.test('a minimal file runs all suite faults, each for longer than its outage limit', async (t) => {
-  const { cases } = await readTest(`${applicationYaml}${probe}expect: { freeze: { outage: 2m } }`);
+  const { cases } = await readTest(`${applicationYaml}${probeYaml}expect: { freeze: { outage: 2m } }`);
   t.strictSame(
     cases.map(({ name }) => name),
     suiteFaults,
@@ -51,22 +51,22 @@ t.test('a mistake is reported with its line and cause', async (t) => {
     ['client: { image: a, files: [gone.py] }', /gone.py does not exist/],
     ['client: { job: naive-app.yaml }', /a single Job/],
     ['expect: { outage: 1s }\nclient: { image: a, operations: false }', /prints its operations/],
-    [`expect: { outage: 5 }\n${probe}`, /must be a duration/],
-    [`expect: { errorRate: 1 }\n${probe}`, /percentage/],
-    [`suite: { faults: [fire] }\n${probe}`, /rolling-restart, pod-deletion/],
-    [`suite: { target: "a in" }\n${probe}`, /label selector/],
-    [`cluster: { nodes: 99 }\n${probe}`, /nodes must be/],
-    [`cluster: { proxyMode: ipvs }\n${probe}`, /userspace, nftables/],
-    [`steps: [{ sleep: 1s }]\n${probe}`, /no step disrupts/],
-    [`steps: [{ apply: naive-app.yaml }, { wait: ready }]\n${probe}`, /could be undone/],
-    [`steps: [{ outOfService: a }, { inService: a }, { sleep: 5s }]\n${probe}`, /could be undone/],
-    [`steps: [{ patch: { object: svc/web, merge: {}, temporary: true } }]\n${probe}`, /could be undone/],
-    [`steps: [{ fault: { kind: stop, target: apiserver } }]\n${probe}`, /healed at once/],
+    [`expect: { outage: 5 }\n${probeYaml}`, /must be a duration/],
+    [`expect: { errorRate: 1 }\n${probeYaml}`, /percentage/],
+    [`suite: { faults: [fire] }\n${probeYaml}`, /rolling-restart, pod-deletion/],
+    [`suite: { target: "a in" }\n${probeYaml}`, /label selector/],
+    [`cluster: { nodes: 99 }\n${probeYaml}`, /nodes must be/],
+    [`cluster: { proxyMode: ipvs }\n${probeYaml}`, /userspace, nftables/],
+    [`steps: [{ sleep: 1s }]\n${probeYaml}`, /no step disrupts/],
+    [`steps: [{ apply: naive-app.yaml }, { wait: ready }]\n${probeYaml}`, /could be undone/],
+    [`steps: [{ outOfService: a }, { inService: a }, { sleep: 5s }]\n${probeYaml}`, /could be undone/],
+    [`steps: [{ patch: { object: svc/web, merge: {}, temporary: true } }]\n${probeYaml}`, /could be undone/],
+    [`steps: [{ fault: { kind: stop, target: apiserver } }]\n${probeYaml}`, /healed at once/],
     [`steps: [${'{ sleep: 1s },'.repeat(501)}]`, /at most 500/],
   ];
   for (const [text, reason] of mistakes)
     t.match(await catchError(readTest(`${applicationYaml}${text}`)), { file: path, line: 3, reason }, reason.source);
-  t.match(await catchError(readTest(`workload: sts/web\n${probe}`)), {
+  t.match(await catchError(readTest(`workload: sts/web\n${probeYaml}`)), {
     line: 1,
     reason: /have no StatefulSet default\/web/,
   });
@@ -84,16 +84,16 @@ t.test('Helm output that PowerShell saved as UTF-16 is read, and test hooks are 
     },
     'wrong.yaml': `${hookPodYaml('a', '')}spec:\n  nodeNam: a\n`,
   });
-  const readIn = (name: string) =>
+  const readWithManifests = (name: string) =>
     readFailoverTest(disk, {
       path: join(folder, 'test.yaml'),
       text: `manifests: [${name}]\nsteps: [{ sleep: 1s }]`,
     });
   t.strictSame(
-    (await readIn('chart')).objects.map(({ metadata }) => metadata.name),
+    (await readWithManifests('chart')).objects.map(({ metadata }) => metadata.name),
     ['migrate'],
   );
-  t.match(await catchError(readIn('wrong.yaml')), {
+  t.match(await catchError(readWithManifests('wrong.yaml')), {
     file: /wrong.yaml$/,
     line: 6,
     reason: /unknown field "spec.nodeNam"/,
@@ -124,7 +124,7 @@ t.test('the parser accepts exactly the integer ranges that the schema publishes'
     ['expect', 'duplicates'],
   ] as const) {
     const { minimum, maximum } = properties[parent].properties[name];
-    const readWith = (value: number) => readTest(`${applicationYaml}${probe}${parent}:\n  ${name}: ${value}`);
+    const readWith = (value: number) => readTest(`${applicationYaml}${probeYaml}${parent}:\n  ${name}: ${value}`);
     for (const value of [minimum, maximum]) await t.resolves(readWith(value), `${name}: ${value}`);
     for (const value of [minimum - 1, maximum + 1])
       t.match(await catchError(readWith(value)), { line: 5, reason: `${name} must be a whole number` });

@@ -9,7 +9,7 @@ import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { redactLines } from '../src/features/failover/client/output.js';
 import { clientKey } from '../src/features/failover/contract.js';
-import { podState } from '../src/features/failover/readiness.js';
+import { describePodState } from '../src/features/failover/readiness.js';
 import {
   findFaultDefect,
   healingNotes,
@@ -23,7 +23,7 @@ const { disk } = createRealWorld({ host: 'test' });
 const stepsOf = async (steps: string) =>
   (await readScenarioFile(disk, 'test.yaml', {}, `steps: [${steps}]`)).scenario.steps;
 
-function podOn(nodeName: string, owner: string, metadata = {}): Pod {
+function makePod(nodeName: string, owner: string, metadata = {}): Pod {
   const [kind = '', name = ''] = owner.split('/');
   const ownerReferences = [{ apiVersion: 'apps/v1', kind, name, uid: name, controller: true }];
   return {
@@ -34,15 +34,15 @@ function podOn(nodeName: string, owner: string, metadata = {}): Pod {
   };
 }
 
-const clientPod = podOn('node-2', 'Job/client', { labels: { [clientKey]: 'true' } });
+const clientPod = makePod('node-2', 'Job/client', { labels: { [clientKey]: 'true' } });
 
 t.test('a node fault must hit the application, but not the test client', async (t) => {
   const pods = [
-    podOn('node-1', 'ReplicaSet/web-abc'),
+    makePod('node-1', 'ReplicaSet/web-abc'),
     clientPod,
-    podOn('node-3', 'DaemonSet/logs'),
-    podOn('node-3', 'ReplicaSet/web-abc', { namespace: 'kube-system' }),
-    podOn('node-4', 'StatefulSet/db'),
+    makePod('node-3', 'DaemonSet/logs'),
+    makePod('node-3', 'ReplicaSet/web-abc', { namespace: 'kube-system' }),
+    makePod('node-4', 'StatefulSet/db'),
   ];
   const application = {
     namespace: 'shop',
@@ -112,7 +112,7 @@ t.test('credentials are redacted from reports, and long client log lines are not
   t.equal(withoutPatchValues(`line 1: ${step?.text}: denied`, step), 'line 1: patch Secret db: denied');
   const state = { waiting: { reason: 'RunContainerError', message: 'exec: "cli hunter2": not found' } };
   const containerStatuses = [{ name: 'a', image: '', imageID: '', ready: false, restartCount: 0, state }];
-  t.match(podState({ ...clientPod, status: { containerStatuses } }), /^RunContainerError: (?!.*hunter2)/);
+  t.match(describePodState({ ...clientPod, status: { containerStatuses } }), /^RunContainerError: (?!.*hunter2)/);
   const line = `TIME kubelab read ${Array.from({ length: 9_000 }, (_, index) => `v${index}`).join(' ')}`;
   t.strictSame(
     redactLines([`${line} hunter2`], (text) => redactOutput(text, { pod: clientPod })),

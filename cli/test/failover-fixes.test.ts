@@ -4,7 +4,7 @@ import { UsageError } from '@kubelab/terminal';
 import { valueAt } from '@kubelab/world/helpers';
 import t from 'tap';
 import type { CaseResult, Fixes, TestReport } from '../src/features/failover/contract.js';
-import { applyPatches, patchesOf, withApplicableChanges } from '../src/features/failover/fixes/patches.js';
+import { applyPatches, buildPatches, withApplicableChanges } from '../src/features/failover/fixes/patches.js';
 import { suggestFixes, tryFixes } from '../src/features/failover/fixes/trial.js';
 import { markdownReport } from '../src/features/failover/report/markdown.js';
 import { diagnoseFixture, failsBetween, makePod, workload } from './failover-evidence.js';
@@ -37,8 +37,8 @@ const maskedFailure = diagnoseFixture({
   workloads: [web],
   client: failsBetween(10, 70, 'timeout', 2),
 });
-const passed = (id: string): CaseResult => ({ ...maskedFailure, id, verdict: 'passed', causes: undefined });
-const reportOf = (fixes: Fixes): TestReport => ({
+const passedResult = (id: string): CaseResult => ({ ...maskedFailure, id, verdict: 'passed', causes: undefined });
+const makeReport = (fixes: Fixes): TestReport => ({
   format: 1,
   strict: true,
   title: 'shop',
@@ -47,7 +47,7 @@ const reportOf = (fixes: Fixes): TestReport => ({
   cases: failedCases,
   fixes,
 });
-const passingCluster = { install: async () => {}, runCase: async (id: string) => passed(id), progress: () => {} };
+const passingCluster = { install: async () => {}, runCase: async (id: string) => passedResult(id), progress: () => {} };
 
 t.test(
   'a problem revealed by one patch adds a second patch, and all cases rerun with the final patches',
@@ -62,12 +62,12 @@ t.test(
       },
       runCase: async (id) => {
         calls.push(id);
-        return id === 'freeze' && hasTcpProbe ? maskedFailure : passed(id);
+        return id === 'freeze' && hasTcpProbe ? maskedFailure : passedResult(id);
       },
     });
     t.equal(calls.join(), '2 replicas,power-off,freeze,2 replicas,freeze,power-off');
     t.match(
-      markdownReport(reportOf(fixes)),
+      markdownReport(makeReport(fixes)),
       /power-off, freeze.*\(verified\).*only after patching.*\(verified\).*FAILED -> passed/s,
     );
     t.equal(valueAt(deployment, 'spec', 'replicas'), undefined, 'the original is unchanged');
@@ -75,17 +75,17 @@ t.test(
 );
 
 t.test('a patch is verified only if all of its cases pass', async (t) => {
-  t.match(markdownReport(reportOf(suggestFixes(manifests, failedCases))), '(not tested)');
-  const partial = await tryFixes(manifests, failedCases, {
+  t.match(markdownReport(makeReport(suggestFixes(manifests, failedCases))), '(not tested)');
+  const partialFixes = await tryFixes(manifests, failedCases, {
     ...passingCluster,
-    runCase: async (id) => (id === 'freeze' ? maskedFailure : passed(id)),
+    runCase: async (id) => (id === 'freeze' ? maskedFailure : passedResult(id)),
   });
-  t.match(markdownReport(reportOf(partial)), '(not verified: only power-off passed)');
+  t.match(markdownReport(makeReport(partialFixes)), '(not verified: only power-off passed)');
   const rejectedFixes = await tryFixes(manifests, failedCases, {
     ...passingCluster,
     install: () => Promise.reject(new UsageError('exceeded quota')),
   });
-  t.match(markdownReport(reportOf(rejectedFixes)), /\(not tested\).*did not finish: exceeded quota/s);
+  t.match(markdownReport(makeReport(rejectedFixes)), /\(not tested\).*did not finish: exceeded quota/s);
 });
 
 t.test("a patch that adds a replica also raises the autoscaler's minReplicas", async (t) => {
@@ -98,10 +98,10 @@ t.test("a patch that adds a replica also raises the autoscaler's minReplicas", a
   };
   const scaled = { ...manifests, objects: [deployment, autoscaler] };
   const causes = (failedCases[0]?.causes ?? []).map((cause) => withApplicableChanges(cause, scaled));
-  t.strictSame(applyPatches(scaled, patchesOf(causes, scaled))[1]?.spec, { ...spec, minReplicas: 2 });
+  t.strictSame(applyPatches(scaled, buildPatches(causes, scaled))[1]?.spec, { ...spec, minReplicas: 2 });
 });
 
 t.test("the application's text is escaped in Markdown", async (t) => {
-  const text = markdownReport({ ...reportOf(suggestFixes(manifests, [])), notes: ['<img>\n# [a](b)|'] });
+  const text = markdownReport({ ...makeReport(suggestFixes(manifests, [])), notes: ['<img>\n# [a](b)|'] });
   t.match(text, String.raw`- \<img> \# \[a\](b)\|`);
 });

@@ -108,7 +108,7 @@ function makeHookJob(name: string, when: string, weight: string, policy = ''): K
   return makeManifest(`batch/v1/Job/${name}`, {}, { annotations });
 }
 
-function podWith(status: object): object {
+function makePod(status: object): object {
   const pod = makeManifest('v1/Pod/web', { containers: [{ name: 'web', image: 'kubelab/app' }] });
   return { ...pod, status: { containerStatuses: [{ name: 'web', restartCount: 0, ...status }] } };
 }
@@ -144,7 +144,7 @@ t.test('hooks complete in the order of their weights, in every installation', (t
 t.test('a hook that keeps failing stops the installation, with its log', (t) => {
   const setup: Setup = {
     manifests: [makeManifest('v1/Service/web'), makeHookJob('migrate', 'pre-install', '0')],
-    pods: [podWith({ restartCount: 3, lastState: { terminated: { exitCode: 7 } } })],
+    pods: [makePod({ restartCount: 3, lastState: { terminated: { exitCode: 7 } } })],
   };
   return inSession(setup, async ({ session, stored }) => {
     t.match(
@@ -158,11 +158,11 @@ t.test('a hook that keeps failing stops the installation, with its log', (t) => 
 t.test('unpacking does not count as setup time, and an invalid image stops the wait', async (t) => {
   const waitOutcome = (reason: string, message: string) =>
     inSession(
-      { manifests: tier('web'), pods: [podWith({ state: { waiting: { reason, message } } })] },
+      { manifests: tier('web'), pods: [makePod({ state: { waiting: { reason, message } } })] },
       ({ session }) => {
         const { clock } = session.host.world;
-        const readyMs = clock.nowMs() + 45_000;
-        const findObstacle = async () => (clock.nowMs() < readyMs ? 'pending' : undefined);
+        const readyAtMs = clock.nowMs() + 45_000;
+        const findObstacle = async () => (clock.nowMs() < readyAtMs ? 'pending' : undefined);
         return awaitSetup(session, new TestImages(session), findObstacle).catch(messageOf);
       },
     );
@@ -243,9 +243,9 @@ t.test("images come from an archive, from Podman, or with the user's login", asy
   };
   const failure = { reason: 'ErrImagePull' };
   await images.load();
-  await images.resolve(`${registry.host}/private:1`, failure);
+  await images.handleWaitingState(`${registry.host}/private:1`, failure);
   await t.rejects(
-    images.resolve(`${registry.host}/biult`, failure),
+    images.handleWaitingState(`${registry.host}/biult`, failure),
     /not found. Similar images: built:latest/,
   );
   const archiveImages = ['docker.io/library/saved:1', 'localhost/saved:1'];
@@ -253,6 +253,6 @@ t.test("images come from an archive, from Podman, or with the user's login", asy
     await loadedImages(),
     [`${registry.host}/private:1`, 'docker.io/library/built:latest', ...archiveImages].sort(),
   );
-  await images.remove();
+  await images.removePinned();
   t.strictSame(await loadedImages(), archiveImages);
 });

@@ -112,7 +112,7 @@ t.test('duplicated, refused and unwritten values are counted', async (t) => {
 });
 
 t.test('an error line with ANSI codes is counted, and one with a log prefix is rejected', async (t) => {
-  const parse = (...lines: string[]) => {
+  const parseOutcomes = (...lines: string[]) => {
     const log = new ClientLog();
     log.append(
       Buffer.from(['kubelab ok', ...lines].map((line) => `2026-01-01T00:00:00Z ${line}\n`).join('')),
@@ -131,11 +131,11 @@ t.test('an error line with ANSI codes is counted, and one with a log prefix is r
     '\r\x1b[2Kkubelab \x1b[1;31mfail\x1b(B\x1b[m\tlate',
     '\x07kubelab fail late',
   ])
-    t.equal(parse(line), 'fail:late');
-  t.equal(parse('\x1b[32mkubelab ok ms=1 \x1b[0m', 'the kubelab failover client'), 'ok:');
+    t.equal(parseOutcomes(line), 'fail:late');
+  t.equal(parseOutcomes('\x1b[32mkubelab ok ms=1 \x1b[0m', 'the kubelab failover client'), 'ok:');
   for (const line of ['ERROR:root:kubelab fail late', '{"msg":"kubelab unknown"}', 'KUBELAB FAIL'])
-    t.match(parse(line), /^line 2 .*starts with/);
-  t.equal(parse('+ echo kubelab fail late', 'kubelab fail late'), 'fail:late');
+    t.match(parseOutcomes(line), /^line 2 .*starts with/);
+  t.equal(parseOutcomes('+ echo kubelab fail late', 'kubelab fail late'), 'fail:late');
 });
 
 t.test('a stall adds nothing to the number of failed operations', async (t) => {

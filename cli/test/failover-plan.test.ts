@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { parseYaml } from '@kubelab/api';
 import { messageOf, propertiesOf } from '@kubelab/world/helpers';
 import t, { type Test } from 'tap';
-import { type AppFlags, appArguments, planSource, writePlan } from '../src/actions/failover/app.js';
+import { type AppFlags, appArguments, derivePlanSource, writePlan } from '../src/actions/failover/app.js';
 import { readFailoverTest } from '../src/features/failover/file/read.js';
 import { probeObstacle } from '../src/features/failover/install/probe-check.js';
 import { createRenderer } from '../src/features/failover/install/renderer.js';
@@ -29,7 +29,7 @@ const scriptPrinting = (text: string): string => `#!/bin/sh\necho "$*" >>calls\n
 async function planAndReadTest(t: Test, files: Files, flags: AppFlags = {}) {
   const host = { ...createHost(t, files), readStdin: async () => Buffer.from(toYamlDocuments(shop)) };
   const renderer = createRenderer(host);
-  const source = await planSource(host, flags, renderer);
+  const source = await derivePlanSource(host, flags, renderer);
   const test = await readFailoverTest(host.world.disk, source, { renderer, isNewCluster: true });
   return { host, test, plan: propertiesOf(parseYaml(source.text)) };
 }

@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { listeningPort } from '@kubelab/world/helpers';
 import t from 'tap';
 
-const program = fileURLToPath(new URL('../../../images/kubelab/probe/probe.mjs', import.meta.url));
+const probePath = fileURLToPath(new URL('../../../images/kubelab/probe/probe.mjs', import.meta.url));
 const requestCount = 10;
 const webServer = (status: number) => httpServer((_, response) => response.writeHead(status).end('hello'));
 const tcpEchoServer = () => createServer((socket) => socket.pipe(socket));
@@ -43,7 +43,7 @@ for (const [protocol, server, options, expectedLine] of cases) {
     await once(server.on('connection', (socket) => sockets.push(socket)).listen(0, '127.0.0.1'), 'listening');
     const url = `${protocol}://${'via' in options ? 'shop.invalid' : '127.0.0.1'}:${listeningPort(server)}`;
     const child = spawn(process.execPath, [
-      program,
+      probePath,
       JSON.stringify({ url, rate: 50, timeoutMs: 20_000, keepAlive: false, ...options }),
     ]);
     const lines: string[] = [];

@@ -17,9 +17,9 @@ import { createHost } from './failover-applications.js';
 import { withFakeSession } from './failover-session.js';
 
 t.test('a new cluster reuses successful self-tests, and an unusable cache is only a warning', async (t) => {
-  const plain = createHost(t, { 'supervisor/assets/a': '', 'services/kubelet/assets/a': '', file: '' });
-  const parent = plain.resolvePath('.');
-  const host = { ...plain, root: parent };
+  const baseHost = createHost(t, { 'supervisor/assets/a': '', 'services/kubelet/assets/a': '', file: '' });
+  const parent = baseHost.resolvePath('.');
+  const host = { ...baseHost, root: parent };
   const warnings: string[] = [];
   const startAndListInherited = async (directory = `${parent}/cache`) => {
     const dataDirectory = `${parent}/${host.world.random.id(8)}`;

@@ -25,12 +25,12 @@ export const readyStatus = { conditions: [{ type: 'Ready', status: 'True' }] };
 
 /** `id` and `owner` are KIND/NAME. */
 export function makeObject(id: string, fields: object = {}, owner?: string): KubeObject {
-  const reference = (uid: string) => {
+  const toOwnerReference = (uid: string) => {
     const [kind = '', name = ''] = uid.split('/');
     return { apiVersion: kind === 'Job' ? 'batch/v1' : 'v1', kind, name, uid, controller: true };
   };
-  const { apiVersion, kind, name } = reference(id);
-  const ownerReferences = owner === undefined ? [] : [reference(owner)];
+  const { apiVersion, kind, name } = toOwnerReference(id);
+  const ownerReferences = owner === undefined ? [] : [toOwnerReference(owner)];
   return {
     apiVersion,
     kind,

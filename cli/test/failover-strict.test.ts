@@ -16,7 +16,7 @@ interface ApplicationModel {
   readonly kind?: 'DaemonSet' | 'StatefulSet';
   /** Every second operation fails while this function returns true. */
   readonly failsWhen?: (state: FaultState) => boolean;
-  readonly restartsAgain?: (state: FaultState) => boolean;
+  readonly restartsWhen?: (state: FaultState) => boolean;
   readonly container?: object;
   readonly nodes?: number;
   readonly leaseHolder?: string;
@@ -26,7 +26,7 @@ interface ApplicationModel {
 
 /** db-N runs on node-N. A node becomes NotReady after 50 s. */
 async function runStrictCase(fault: string, model: ApplicationModel = {}) {
-  const { kind = 'DaemonSet', failsWhen, restartsAgain, container = {}, nodes = 4 } = model;
+  const { kind = 'DaemonSet', failsWhen, restartsWhen, container = {}, nodes = 4 } = model;
   const injections: Injection[] = [];
   const isTrueAt = (condition: ApplicationModel['failsWhen'], tick: number): boolean => {
     const lastInjection = injections.findLast(({ fromTick }) => fromTick <= tick);
@@ -56,7 +56,7 @@ async function runStrictCase(fault: string, model: ApplicationModel = {}) {
     }),
     ...[0, 1, 2].map((index) => {
       const hasCrashed = fault === 'crash' && injections.some(({ target }) => target.endsWith(`db-${index}`));
-      const containerStatuses = [{ restartCount: Number(hasCrashed) + Number(isTrueAt(restartsAgain, tick)) }];
+      const containerStatuses = [{ restartCount: Number(hasCrashed) + Number(isTrueAt(restartsWhen, tick)) }];
       const spec = { nodeName: `node-${index}`, containers: [container] };
       return makeObject(`Pod/db-${index}`, { spec, status: { ...readyStatus, containerStatuses } }, `${kind}/db`);
     }),
@@ -146,7 +146,7 @@ const verdicts: readonly [name: string, fault: string, model: ApplicationModel, 
     'passed',
   ],
   ['errors that never stop', 'crash', { failsWhen: () => true }, 'FAILED recovers'],
-  ['a late crash', 'crash', { restartsAgain: ({ ageSeconds }) => ageSeconds > 15 }, 'FAILED stays-up'],
+  ['a late crash', 'crash', { restartsWhen: ({ ageSeconds }) => ageSeconds > 15 }, 'FAILED stays-up'],
   [
     'a late outage',
     'freeze',
@@ -202,10 +202,10 @@ t.test(
     t.equal(await tested({ kind: 'StatefulSet' }), 'db-0,db-1,db-2');
     t.equal(await tested({ kind: 'StatefulSet', suite: { replicas: 2 } }), 'db-0,db-1');
     t.equal(await tested({ leaseHolder: 'db-2_1234' }), 'db-2');
-    const pinned = await runStrictCase('freeze', {
+    const pinnedClientResult = await runStrictCase('freeze', {
       failsWhen: ({ target, isActive }) => isActive && target.endsWith('db-1'),
     });
-    t.strictSame([pinned.tested, pinned.outcome], ['db-0,db-1', 'FAILED recovers']);
+    t.strictSame([pinnedClientResult.tested, pinnedClientResult.outcome], ['db-0,db-1', 'FAILED recovers']);
   },
 );
 

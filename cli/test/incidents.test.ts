@@ -17,7 +17,7 @@ import { NoHistoryError } from '../src/cluster/history-client.js';
 import { followIncident, waitForIncident } from '../src/features/incidents/follow.js';
 import { latestKillReport } from '../src/features/incidents/kill-report.js';
 import { incidentEntries } from '../src/features/incidents/recorded-incidents.js';
-import { queryLastExitAtMs, recoveryFromIncident, recoveryFromStatus } from '../src/features/incidents/recovery.js';
+import { queryLastExitAtMs, createIncidentReader, createStatusReader } from '../src/features/incidents/recovery.js';
 
 const startMs = Date.UTC(2026, 2, 1, 14, 5, 9);
 const victim = 'component/etcd-raft-2';
@@ -141,7 +141,7 @@ t.test(
     const queryHistory = mockHistory(() => [currentIncident]);
     let elapsedMs = 0;
     const readRecovery = (previousExitAtMs: number) =>
-      recoveryFromIncident(queryHistory, { victim: 'etcd-raft-2', previousExitAtMs, elapsedMs: () => elapsedMs })();
+      createIncidentReader(queryHistory, { victim: 'etcd-raft-2', previousExitAtMs, elapsedMs: () => elapsedMs })();
     t.strictSame(await readRecovery(0), {
       succession: 'etcd-raft-0 leads after 0.09 s',
       restartLine: 'etcd-raft-2 was started again and is ready after 1.5 s',
@@ -167,7 +167,7 @@ t.test('without history-0, the report of `kubelab kill` gives upper bounds for t
     ({ name, role, pid, kind: 'scheduler', ready: true }) as ComponentStatus;
   const killedScheduler = status('scheduler-0', 'active', 1);
   let components = [killedScheduler, status('scheduler-1', 'standby', 2)];
-  const readRecovery = recoveryFromStatus({ status: async () => ({ components }) }, killedScheduler, () => 700);
+  const readRecovery = createStatusReader({ status: async () => ({ components }) }, killedScheduler, () => 700);
   t.match(await readRecovery(), {
     succession: undefined,
     restartLine: undefined,

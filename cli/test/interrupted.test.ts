@@ -24,7 +24,7 @@ const kubeconfig = JSON.stringify({
 
 interface CommandResult {
   readonly code: number;
-  readonly result: string;
+  readonly output: string;
   readonly progress: string;
 }
 
@@ -48,7 +48,7 @@ async function runAndInterrupt(
     keyPem: '',
     identity: { commonName: 'chaos-0', organizations: [] },
   };
-  const [result, progress]: [string[], string[]] = [[], []];
+  const [outputLines, progressLines]: [string[], string[]] = [[], []];
   let code = -1;
   const work = async () => {
     const chaosContext = createContext('chaos-0');
@@ -82,9 +82,9 @@ async function runAndInterrupt(
     const host: CommandHost = {
       ...simulatedHost(context),
       terminal: {
-        print: (line: string) => void result.push(line),
+        print: (line: string) => void outputLines.push(line),
         write: () => undefined,
-        progress: (line: string) => void progress.push(line),
+        progress: (line: string) => void progressLines.push(line),
         colour: false,
       },
       onInterrupt: (handler: () => Promise<void>) =>
@@ -100,7 +100,7 @@ async function runAndInterrupt(
   completion.catch(() => undefined);
   await simulation.run({ untilMs: 30_000, until: () => isFinished });
   await completion;
-  return { code, result: result.join('\n'), progress: progress.join('\n') };
+  return { code, output: outputLines.join('\n'), progress: progressLines.join('\n') };
 }
 
 t.test('Ctrl-C stops `verdict --follow` with code 0, and says that checks continue', async (t) => {
@@ -113,7 +113,7 @@ t.test('Ctrl-C stops `verdict --follow` with code 0, and says that checks contin
   } as const;
   const outcome = await runAndInterrupt((host, engine) => verdict(host, '/none', { ...options, ...engine }));
   t.equal(outcome.code, 0);
-  t.match(outcome.result, 'verdict: clean');
+  t.match(outcome.output, 'verdict: clean');
   t.equal(outcome.progress, "the checks continue in the background; stop them with 'kubelab verdict stop'");
 });
 
@@ -122,6 +122,6 @@ t.test('Ctrl-C stops `scenario run` with code 130, and says that chaos-0 heals t
     runScenario(host, '/none', { scenario: 'leader-failover', output: 'text', ...engine }),
   );
   t.equal(outcome.code, 130);
-  t.match(outcome.result, /ok {6}apply web/);
+  t.match(outcome.output, /ok {6}apply web/);
   t.match(outcome.progress, /^interrupted; chaos-0 is healing/);
 });

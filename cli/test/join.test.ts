@@ -21,7 +21,7 @@ function makeNode(podCIDR: string, address: string, kubeletVersion: string): Nod
   const status = { addresses: [{ type: 'InternalIP', address }], nodeInfo: { kubeletVersion } };
   return JSON.parse(JSON.stringify({ metadata: { name: 'a' }, spec: { podCIDR }, status }));
 }
-const routes = (commands: readonly string[]) =>
+const routesIn = (commands: readonly string[]) =>
   commands.flatMap((line) => /^ip route replace (.*)/.exec(line)?.[1] ?? []);
 
 t.test('--advertise-address takes an address for other machines, and later starts keep it', async (t) => {
@@ -64,7 +64,7 @@ t.test('a new node gets routes to the pods of all other nodes', async (t) => {
     makeNode('10.64.1.0/24', '10.64.1.1', 'v1.33.0+kubelab'),
     makeNode('10.64.128.0/24', '192.0.2.8', 'v1.34.3'),
   ];
-  t.strictSame(routes(networkCommands(processJoinNetwork(cluster, '192.0.2.7'), nodes)), [
+  t.strictSame(routesIn(networkCommands(processJoinNetwork(cluster, '192.0.2.7'), nodes)), [
     '10.64.0.0/16 via 192.0.2.7',
     '10.64.128.0/24 via 192.0.2.8',
   ]);
@@ -74,7 +74,7 @@ t.test('a new node gets routes to the pods of all other nodes', async (t) => {
     makeNode('0.0.0.0/0', '172.30.64.201', 'v1.34.3'),
     makeNode('10.244.0.0/14', '172.30.64.202', 'v1.34.3'),
   ];
-  t.strictSame(routes(networkCommands(containerJoinNetwork('172.30.64.10:6443'), composeNodes)), [
+  t.strictSame(routesIn(networkCommands(containerJoinNetwork('172.30.64.10:6443'), composeNodes)), [
     'unreachable 10.244.0.0/16',
     '10.244.1.0/24 via 172.30.64.101',
   ]);

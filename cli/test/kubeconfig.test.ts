@@ -42,8 +42,8 @@ t.test('the context is added, selected and removed again', async (t) => {
   t.equal(currentContext(mergedText), 'kubelab');
   t.match(mergedText, /# work.*name: prod # careful.*extension: 7/s);
   t.equal(addContext(mergedText, entry), mergedText, 'adding the context again changes nothing');
-  const removed = removeContext(mergedText, { name: 'kubelab', authority: undefined, previous: 'prod' });
-  t.strictSame(parseYaml(removed ?? ''), parseYaml(userKubeconfig));
+  const restoredText = removeContext(mergedText, { name: 'kubelab', authority: undefined, previous: 'prod' });
+  t.strictSame(parseYaml(restoredText ?? ''), parseYaml(userKubeconfig));
   t.equal(
     removeContext(userKubeconfig, { name: 'kubelab', authority: undefined, previous: undefined }),
     undefined,
@@ -73,16 +73,16 @@ t.test("the kubeconfig is changed under kubectl's lock file, and keeps its mode 
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-kubeconfig-'));
   t.teardown(() => rmSync(directory, { recursive: true, force: true }));
   const world = createRealWorld({ host: 'test' });
-  const [real, linkPath] = [join(directory, 'real'), join(directory, 'config')];
-  writeFileSync(real, userKubeconfig);
-  chmodSync(real, 0o640);
-  symlinkSync(real, linkPath);
+  const [targetPath, linkPath] = [join(directory, 'real'), join(directory, 'config')];
+  writeFileSync(targetPath, userKubeconfig);
+  chmodSync(targetPath, 0o640);
+  symlinkSync(targetPath, linkPath);
   await changeKubeconfig(world, linkPath, { change: (text) => addContext(text, entry), backup: true });
-  t.equal(currentContext(readFileSync(real, 'utf8')), 'kubelab');
+  t.equal(currentContext(readFileSync(targetPath, 'utf8')), 'kubelab');
   t.ok(lstatSync(linkPath).isSymbolicLink());
-  t.equal(statSync(real).mode & 0o777, 0o640);
-  t.equal(readFileSync(`${real}.before-kubelab`, 'utf8'), userKubeconfig);
-  const originalText = readFileSync(real, 'utf8');
+  t.equal(statSync(targetPath).mode & 0o777, 0o640);
+  t.equal(readFileSync(`${targetPath}.before-kubelab`, 'utf8'), userKubeconfig);
+  const originalText = readFileSync(targetPath, 'utf8');
   await t.rejects(
     changeKubeconfig(world, linkPath, { change: () => addContext('a: [', entry), backup: true }),
     /was not changed: .*not valid YAML/,
@@ -92,7 +92,7 @@ t.test("the kubeconfig is changed under kubectl's lock file, and keeps its mode 
     changeKubeconfig(world, linkPath, { change: () => 'x', backup: true }),
     /another program is changing this kubeconfig/,
   );
-  t.equal(readFileSync(real, 'utf8'), originalText);
+  t.equal(readFileSync(targetPath, 'utf8'), originalText);
 });
 
 t.test(

@@ -6,7 +6,7 @@ const repoPath = (path: string) => fileURLToPath(new URL(`../../../${path}`, imp
 const readRepoFile = (path: string) => readFileSync(repoPath(path), 'utf8');
 const licenseFile = 'THIRD_PARTY_LICENSES.txt';
 /** Licences that only require their text to be included. */
-const permissive = ['0BSD', 'Apache-2.0', 'BSD-2-Clause', 'BSD-3-Clause', 'ISC', 'MIT', 'OFL-1.1'];
+const permissiveLicenses = ['0BSD', 'Apache-2.0', 'BSD-2-Clause', 'BSD-3-Clause', 'ISC', 'MIT', 'OFL-1.1'];
 
 t.test('the bundled programs include the licences of all their npm dependencies', async (t) => {
   const text = readRepoFile(`dist/${licenseFile}`);
@@ -27,7 +27,7 @@ t.test('the bundled programs include the licences of all their npm dependencies'
   for (const folder of bundledPackages) {
     const { name, version, license } = JSON.parse(readRepoFile(`${folder}/package.json`));
     t.ok(text.includes(`\n${name} ${version} (${license})\n`), name);
-    t.ok(permissive.includes(license), `${name}: ${license}`);
+    t.ok(permissiveLicenses.includes(license), `${name}: ${license}`);
   }
   t.match(text, /Copyright \(c\) .* Einar Otto Stangvik/);
 });
@@ -43,7 +43,7 @@ t.test('the dashboard includes the licences of its packages and its font', async
 t.test('the web worker of the in-browser cluster includes the licences of its packages', async (t) => {
   const licenses = [...readRepoFile(`tab/dist/worker/${licenseFile}`).matchAll(/^=+\n\S+ \S+ \((.+)\)\n=+$/gm)];
   t.ok(licenses.length > 5);
-  for (const [title, license = ''] of licenses) t.ok(permissive.includes(license), title);
+  for (const [title, license = ''] of licenses) t.ok(permissiveLicenses.includes(license), title);
 });
 
 t.test('the project is licensed under Apache-2.0', async (t) => {

@@ -9,7 +9,7 @@ import t from 'tap';
 
 const source = fileURLToPath(new URL('../../../scripts/build/load-program.cjs', import.meta.url));
 /** A sample program that prints its top stack frame. */
-const program = `exports.name = 'program';
+const programSource = `exports.name = 'program';
 function used() { return new Error('here').stack.split('\\n')[1].trim(); }
 console.log(used(), require('node:path').basename(__filename));
 setTimeout(() => {}, 100);`;
@@ -19,22 +19,22 @@ t.test('a program caches its compiled code for the next start', async (t) => {
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   const mainPath = join(folder, 'main.cjs');
   const cachePath = `${mainPath}.cache`;
-  writeFileSync(mainPath, program);
-  const quick = readFileSync(source, 'utf8').replace('keepAfterMs = 10_000', 'keepAfterMs = 10');
+  writeFileSync(mainPath, programSource);
+  const fastLoader = readFileSync(source, 'utf8').replace('keepAfterMs = 10_000', 'keepAfterMs = 10');
   // Patch the loader to print `cachedDataRejected`: `undefined` without a cache, `false` if V8 used the
   // cache, and `true` if V8 rejected it.
-  const reporting = quick.replace(
+  const instrumentedLoader = fastLoader.replace(
     '  return script;',
     '  console.log(script.cachedDataRejected);\n  return script;',
   );
-  writeFileSync(join(folder, 'load-program.cjs'), reporting);
+  writeFileSync(join(folder, 'load-program.cjs'), instrumentedLoader);
   const runProgram = (...flags: string[]) => {
     const script = `require('${folder}/load-program.cjs'); require('${mainPath}');`;
     const { stdout, stderr } = spawnSync(process.execPath, [...flags, '-e', script], { encoding: 'utf8' });
     t.equal(stderr, '');
-    const [rejected, location] = stdout.split('\n');
+    const [cachedDataRejected, location] = stdout.split('\n');
     t.match(location, /^at used \(file:.*main\.cjs:2:\d+\) main\.cjs$/);
-    return rejected;
+    return cachedDataRejected;
   };
   t.equal(runProgram(), 'undefined', 'nothing is cached before the first start');
   t.equal(runProgram(), 'false', 'the second start uses the cache');

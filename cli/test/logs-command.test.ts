@@ -83,25 +83,25 @@ function setUpCommand(texts: readonly (string | Partial<LogLine>)[]) {
     const position = String(query.after === undefined ? matchingLines.length : startIndex + lines.length);
     return { lines, position, gaps: history.gaps, older: startIndex > 0 ? String(startIndex) : undefined };
   };
-  const printed: string[] = [];
+  const printedLines: string[] = [];
   const terminal = {
-    print: (line: string) => void printed.push(line),
-    progress: (line: string) => void printed.push(line.replace(/\d\d:[\d:.]+ /, '')),
+    print: (line: string) => void printedLines.push(line),
+    progress: (line: string) => void printedLines.push(line.replace(/\d\d:[\d:.]+ /, '')),
     write: (bytes: Uint8Array) =>
-      void printed.push(...Buffer.from(bytes).toString().split('\n').slice(0, -1)),
+      void printedLines.push(...Buffer.from(bytes).toString().split('\n').slice(0, -1)),
     colour: false,
   };
   const start = (filter: LogFilter, options: object = {}) =>
     printLogs({ world, terminal }, queryLogs, { filter, output: 'raw', components: ['dns-0'], ...options });
   const run = async (filter: LogFilter, options: object = {}) => {
     await start(filter, options);
-    return printed.splice(0);
+    return printedLines.splice(0);
   };
   // Records lost lines just before the line with index `lineIndex`. The same number is used as the count of lost
   // lines.
   const addGap = (lineIndex: number) =>
     history.gaps.push({ source: 'node-1', lane: 'logs', count: lineIndex, timeMs: startMs + lineIndex });
-  return { simulation, world, history, printed, addLine, addGap, start, run };
+  return { simulation, world, history, printedLines, addLine, addGap, start, run };
 }
 
 t.test('several pages of lines are printed in order, with each gap in its place', async (t) => {
@@ -117,7 +117,7 @@ t.test('several pages of lines are printed in order, with each gap in its place'
 });
 
 t.test('--follow prints every line and gap once, even after history-0 was down', async (t) => {
-  const { simulation, world, history, printed, addLine, addGap, start } = setUpCommand([...'ab']);
+  const { simulation, world, history, printedLines, addLine, addGap, start } = setUpCommand([...'ab']);
   const work = async () => {
     const rejection = t.rejects(start({}, { follow: true, tail: 1 }), /refused/);
     await world.timers.sleep(2_000);
@@ -132,7 +132,7 @@ t.test('--follow prints every line and gap once, even after history-0 was down',
     await rejection;
   };
   await Promise.all([work(), simulation.run({ untilMs: world.clock.nowMs() + 60_000 })]);
-  t.strictSame(printed, [
+  t.strictSame(printedLines, [
     'b',
     '-- history-0 is not responding. Waiting for it.',
     '-- history-0 is responding again',

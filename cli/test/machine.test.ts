@@ -15,23 +15,23 @@ import { readOutcomes, writeOutcomes } from '../src/features/machine/self-test-c
 interface MachineProblems {
   readonly networkProblem?: string;
   /** The placements for which the privileges are missing. */
-  readonly rights?: Partial<Record<Placement, string>>;
+  readonly missingPrivileges?: Partial<Record<Placement, string>>;
   /** The error message of each runtime that fails. */
-  readonly runtimes?: Readonly<Record<string, string>>;
+  readonly runtimeErrors?: Readonly<Record<string, string>>;
 }
 
 /** Returns the result of the search on a machine with these problems, and the attempts that it made. */
-async function search({ networkProblem, rights = {}, runtimes = {} }: MachineProblems, fixedPlacement?: Placement) {
+async function search({ networkProblem, missingPrivileges = {}, runtimeErrors = {} }: MachineProblems, fixedPlacement?: Placement) {
   const attempts: string[] = [];
   const listOf = async (line: string | undefined) => (line === undefined ? [] : [line]);
   const machine: MachineChecks = {
     ociRuntimes: ['crun', 'runc', 'built-in'],
     advice: 'try this',
     missingForNetwork: () => listOf(networkProblem),
-    missingPrivileges: (placement) => listOf(rights[placement]),
+    missingPrivileges: (placement) => listOf(missingPrivileges[placement]),
     selfTest: async ({ placement, ociRuntime }) => {
       attempts.push(`${placement} ${ociRuntime}`);
-      return rights[placement] === undefined ? runtimes[ociRuntime] : 'not permitted';
+      return missingPrivileges[placement] === undefined ? runtimeErrors[ociRuntime] : 'not permitted';
     },
   };
   return { ...(await findWorkingRuntime(machine, fixedPlacement)), attempts };
@@ -39,17 +39,17 @@ async function search({ networkProblem, rights = {}, runtimes = {} }: MachinePro
 
 t.test('the first runtime that starts a container is chosen', async (t) => {
   t.match(await search({}), { placement: 'machine', ociRuntime: 'crun', attempts: { length: 1 } });
-  t.match(await search({ runtimes: { crun: 'hybrid' } }, 'user-namespace'), {
+  t.match(await search({ runtimeErrors: { crun: 'hybrid' } }, 'user-namespace'), {
     ociRuntime: 'runc',
     failures: [{ ociRuntime: 'crun', reason: 'hybrid' }],
   });
-  const runtimes = { crun: 'no space', runc: 'no space', 'built-in': 'exit code 1' };
+  const runtimeErrors = { crun: 'no space', runc: 'no space', 'built-in': 'exit code 1' };
   const missing = [
     'a test container to start, but crun and runc failed (no space); built-in failed (exit code 1); try this',
   ];
-  t.hasStrict(await search({ runtimes }, 'user-namespace'), { missing });
+  t.hasStrict(await search({ runtimeErrors }, 'user-namespace'), { missing });
   t.strictSame(
-    propertiesOf(await search({ runtimes })).missing,
+    propertiesOf(await search({ runtimeErrors })).missing,
     missing,
     'a failure is reported once, although root tries two placements',
   );
@@ -60,12 +60,12 @@ t.test('root gets containers wherever an ordinary user would', async (t) => {
     placement: 'namespaces',
     missingForMachine: ['forwarding'],
   });
-  t.match(await search({ rights: { machine: 'SYS_ADMIN' } }), {
+  t.match(await search({ missingPrivileges: { machine: 'SYS_ADMIN' } }), {
     placement: 'user-namespace',
     missingForMachine: ['SYS_ADMIN'],
     attempts: ['machine crun', 'user-namespace crun'],
   });
-  t.match(await search({ rights: { machine: 'SYS_ADMIN', 'user-namespace': 'user namespaces' } }), {
+  t.match(await search({ missingPrivileges: { machine: 'SYS_ADMIN', 'user-namespace': 'user namespaces' } }), {
     missing: ['SYS_ADMIN', 'or else user namespaces'],
   });
 });

@@ -6,7 +6,7 @@ import type { SpanRecord } from '@kubelab/telemetry';
 import type { Terminal } from '@kubelab/terminal';
 import t from 'tap';
 import { formatObjectHistory } from '../src/actions/trace/history-lines.js';
-import { revisionCauseLines } from '../src/actions/trace/trace-object.js';
+import { explainLatestRevision } from '../src/actions/trace/trace-object.js';
 import { describeRevisions } from '../src/features/trace/object-history.js';
 import { statesOf } from '../src/features/trace/object-states.js';
 
@@ -119,7 +119,7 @@ t.test('a failover names its root cause, and a binding names the custom schedule
     'apiserver-1: POST pods/binding by my-scheduler',
   ]);
   t.match(
-    revisionCauseLines(terminal, objectStates.states, spans).join('\n'),
+    explainLatestRevision(terminal, objectStates.states, spans).join('\n'),
     /node lost.* my-scheduler +choosing a node/s,
   );
 });

@@ -15,7 +15,7 @@ function runOn(system: 'darwin' | 'win32', ...args: readonly string[]) {
   });
 }
 
-const program = `const [library, directory] = process.argv.slice(1);
+const startClusterScript = `const [library, directory] = process.argv.slice(1);
 const { startCluster } = await import(library);
 const manifests = [{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } }];
 const cluster = await startCluster({ directory, manifests, simulatedNodes: 1, podRules: [{ ready: false }] });
@@ -33,7 +33,7 @@ t.test('startCluster() with simulated nodes works on simulated macOS and Windows
       system,
       '--input-type=module',
       '-e',
-      program,
+      startClusterScript,
       url('../../../dist/library.mjs'),
       directory,
     );

@@ -4,7 +4,7 @@ import { createRealWorld, type World } from '@kubelab/world';
 import t from 'tap';
 import { requireUnusedPodRange } from '../src/features/machine/preflight.js';
 
-const real = createRealWorld({ host: 'pod-range-test' });
+const realWorld = createRealWorld({ host: 'pod-range-test' });
 const cluster: ClusterOptions = {
   port: defaultPort,
   nodes: 2,
@@ -29,7 +29,7 @@ function worldWithInterfaces(devices: readonly string[]): World {
     stderr: new Uint8Array(),
     timedOut: false,
   });
-  return { ...real, processes: { ...real.processes, run } };
+  return { ...realWorld, processes: { ...realWorld.processes, run } };
 }
 
 t.test('a cluster does not start if another kubelab cluster already uses its pod CIDR', async (t) => {

@@ -4,7 +4,7 @@
 import { type ClusterOptions, components, readCluster, writeCluster } from '@kubelab/supervisor/cluster';
 import { scalableKinds } from '@kubelab/supervisor/kinds';
 import { beginChange, completePhase, instanceNames, withNumbers, withoutKinds } from '@kubelab/supervisor/reconfigure';
-import { reconfigureMethods } from '@kubelab/supervisor/service';
+import { createReconfigureHandlers } from '@kubelab/supervisor/service';
 import type { RequestContext } from '@kubelab/wire';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
@@ -93,9 +93,9 @@ t.test('invalid additions are refused', async (t) => {
 });
 
 t.test('system:masters may change the topology, but kubelab:operators (chaos-0) may not', async (t) => {
-  type Reconfiguration = Parameters<typeof reconfigureMethods>[0];
+  type Reconfiguration = Parameters<typeof createReconfigureHandlers>[0];
   const reconfiguration: Partial<Reconfiguration> = { accept: async () => ['node-3'] };
-  const { 'supervisor.reshape': reshape } = reconfigureMethods(reconfiguration as Reconfiguration);
+  const { 'supervisor.reshape': reshape } = createReconfigureHandlers(reconfiguration as Reconfiguration);
   const requestAs = async (group: string) =>
     reshape?.({ head: parseAddition('node'), payload: new Uint8Array() }, {
       peer: { organizations: [group] as readonly string[] },

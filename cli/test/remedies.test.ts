@@ -10,7 +10,7 @@ type StatusOverrides = Readonly<Record<string, Partial<ComponentStatus>>>;
 
 const members = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
 const componentNames = [...members, 'node-1', 'kube-proxy-1', 'node-2', 'kube-proxy-2'];
-const recreate = 'docker compose up -d --no-deps --force-recreate';
+const recreateCommand = 'docker compose up -d --no-deps --force-recreate';
 const dataLost = { state: 'starting', role: 'lost' } as const;
 
 /**
@@ -34,45 +34,45 @@ function statuses(overrides: StatusOverrides): ComponentStatus[] {
   }));
 }
 
-const remedies = (overrides: StatusOverrides): string[] => remediesOf(statuses(overrides));
+const remediesFor = (overrides: StatusOverrides): string[] => remediesOf(statuses(overrides));
 
 const dockerCommandsFor = (overrides: StatusOverrides): string[][] =>
-  remedies(overrides).map((line) => line.match(/docker compose [^']+/g) ?? []);
+  remediesFor(overrides).map((line) => line.match(/docker compose [^']+/g) ?? []);
 
 const failedContainers = (failureMode: Parameters<typeof dockerAdvice>[1], ...failedNames: string[]): StatusOverrides =>
   Object.fromEntries(failedNames.map((name) => [name, { needsDocker: dockerAdvice(name, failureMode, componentNames) }]));
 
 t.test('the advice for several killed containers is merged into one line', async (t) => {
-  t.strictSame(remedies({}), []);
+  t.strictSame(remediesFor({}), []);
   t.strictSame(dockerCommandsFor(failedContainers('gone', 'etcd-raft-0', 'node-1', 'kube-proxy-1')), [
-    ['docker compose start etcd-raft-0 machine-1', `${recreate} etcd-raft-0 machine-1 node-1 kube-proxy-1`],
+    ['docker compose start etcd-raft-0 machine-1', `${recreateCommand} etcd-raft-0 machine-1 node-1 kube-proxy-1`],
   ]);
   t.strictSame(dockerCommandsFor(failedContainers('ended', 'node-1')), [
-    ['docker compose start node-1', 'docker compose logs node-1', `${recreate} node-1`],
+    ['docker compose start node-1', 'docker compose logs node-1', `${recreateCommand} node-1`],
   ]);
 });
 
 t.test("after a node's machine container was recreated, one command repairs every container", async (t) => {
   const detachedContainers = failedContainers('ended', 'node-1', 'kube-proxy-1');
-  t.strictSame(dockerCommandsFor(detachedContainers), [[`${recreate} node-1 kube-proxy-1`]]);
+  t.strictSame(dockerCommandsFor(detachedContainers), [[`${recreateCommand} node-1 kube-proxy-1`]]);
   t.strictSame(dockerCommandsFor({ ...detachedContainers, ...failedContainers('gone', 'etcd-raft-2', 'node-2', 'kube-proxy-2') }), [
-    [`${recreate} etcd-raft-2 node-1 kube-proxy-1 machine-2 node-2 kube-proxy-2`],
+    [`${recreateCommand} etcd-raft-2 node-1 kube-proxy-1 machine-2 node-2 kube-proxy-2`],
   ]);
 });
 
 t.test('paused containers and unfinished changes get separate lines of advice', async (t) => {
   const overrides = { ...failedContainers('frozen', 'node-1'), 'node-2': { needsDocker: unfinishedChange } };
-  t.strictSame(remedies(overrides), [dockerAdvice('node-1', 'frozen', componentNames), unfinishedChange]);
+  t.strictSame(remediesFor(overrides), [dockerAdvice('node-1', 'frozen', componentNames), unfinishedChange]);
 });
 
 t.test('the remedy for lost data depends on the quorum', async (t) => {
-  t.strictSame(remedies({ 'etcd-raft-1': dataLost }), [
+  t.strictSame(remediesFor({ 'etcd-raft-1': dataLost }), [
     "etcd-raft-1 has lost its data; run 'kubelab replace etcd-raft-1'",
   ]);
-  t.strictSame(remedies({ 'etcd-raft-1': dataLost, 'etcd-raft-2': {} }), [
+  t.strictSame(remediesFor({ 'etcd-raft-1': dataLost, 'etcd-raft-2': {} }), [
     "etcd-raft-1 has lost its data; once the other members are back, run 'kubelab replace etcd-raft-1'",
   ]);
-  t.match(remedies({ 'etcd-raft-1': dataLost, 'etcd-raft-2': dataLost }), {
+  t.match(remediesFor({ 'etcd-raft-1': dataLost, 'etcd-raft-2': dataLost }), {
     length: 1,
     0: /^the data of etcd-raft-1, etcd-raft-2 is lost.*'kubelab restore FILE'/,
   });
@@ -80,10 +80,10 @@ t.test('the remedy for lost data depends on the quorum', async (t) => {
 
 t.test('the error of a member process is shown only while it restarts', async (t) => {
   const lastError = 'its log is empty';
-  t.strictSame(remedies({ 'etcd-raft-1': { state: 'restarting', lastError } }), [
+  t.strictSame(remediesFor({ 'etcd-raft-1': { state: 'restarting', lastError } }), [
     'the last error of etcd-raft-1: its log is empty',
   ]);
-  t.strictSame(remedies({ 'etcd-raft-1': { state: 'stopped', lastError } }), []);
+  t.strictSame(remediesFor({ 'etcd-raft-1': { state: 'stopped', lastError } }), []);
 });
 
 t.test(
@@ -106,7 +106,7 @@ t.test('a busy node does not mask a lost quorum, and a busy etcd member counts a
 
 t.test('a member that waits to join has lost its data, unless it is being added', async (t) => {
   const waitingToJoin = { state: 'starting', waitsToJoin: true } as const;
-  t.match(remedies({ 'etcd-raft-1': waitingToJoin, 'etcd-raft-2': waitingToJoin }).join(), 'restore FILE');
+  t.match(remediesFor({ 'etcd-raft-1': waitingToJoin, 'etcd-raft-2': waitingToJoin }).join(), 'restore FILE');
   const change = { phase: 'replacing', step: 'starts' } as const;
-  t.notMatch(remedies({ 'etcd-raft-1': { ...waitingToJoin, change } }).join(), 'lost');
+  t.notMatch(remediesFor({ 'etcd-raft-1': { ...waitingToJoin, change } }).join(), 'lost');
 });

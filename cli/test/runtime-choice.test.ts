@@ -2,34 +2,34 @@ import t from 'tap';
 import { chooseRuntime, resolveRuntime } from '../src/features/settings/runtime-choice.js';
 
 t.test('the runtime comes from the flags or the existing cluster, and conflicts are rejected', async (t) => {
-  const remote = { runtime: 'namespace', containerRuntimeEndpoint: 'unix:///run/a.sock' } as const;
-  const otherCriEndpoint = { ...remote, containerRuntimeEndpoint: 'unix:///run/b.sock' };
-  const { containerRuntimeEndpoint } = remote;
+  const externalCri = { runtime: 'namespace', containerRuntimeEndpoint: 'unix:///run/a.sock' } as const;
+  const otherCriEndpoint = { ...externalCri, containerRuntimeEndpoint: 'unix:///run/b.sock' };
+  const { containerRuntimeEndpoint } = externalCri;
   // Each case has the flags, the existing cluster's options (undefined for a new cluster), and the expected
   // result or error.
   const cases = [
     [{}, undefined, { runtime: undefined }],
     [{ runtime: 'namespace' }, undefined, { runtime: 'namespace' }],
-    [{ containerRuntimeEndpoint }, undefined, remote],
+    [{ containerRuntimeEndpoint }, undefined, externalCri],
     [{}, {}, { runtime: 'process' }],
     [{}, { runtime: 'namespace' }, { runtime: 'namespace' }],
-    [{}, remote, remote],
-    [{ runtime: 'namespace' }, remote, remote],
-    [{ containerRuntimeEndpoint: otherCriEndpoint.containerRuntimeEndpoint }, remote, otherCriEndpoint],
+    [{}, externalCri, externalCri],
+    [{ runtime: 'namespace' }, externalCri, externalCri],
+    [{ containerRuntimeEndpoint: otherCriEndpoint.containerRuntimeEndpoint }, externalCri, otherCriEndpoint],
     [{ runtime: 'process', containerRuntimeEndpoint }, undefined, /cannot be used with/],
     [{ ociRuntime: 'runc' }, undefined, { runtime: 'namespace' }],
     [{ ociRuntime: 'runc' }, {}, /created with --runtime process/],
     [{ ociRuntime: 'runc', runtime: 'process' }, undefined, /cannot be used with --runtime process/],
-    [{ ociRuntime: 'runc' }, remote, /cannot be used with --container-runtime-endpoint/],
+    [{ ociRuntime: 'runc' }, externalCri, /cannot be used with --container-runtime-endpoint/],
     [{ runtime: 'namespace' }, {}, /created with --runtime process/],
     [{ runtime: 'process' }, { runtime: 'namespace' }, /created with --runtime namespace/],
     [{ containerRuntimeEndpoint }, { runtime: 'namespace' }, /created with --runtime namespace/],
     [{ containerRuntimeEndpoint }, { runtime: 'process' }, /created with --runtime process/],
   ] as const;
-  for (const [requested, before, expected] of cases) {
-    const name = JSON.stringify([requested, before]);
-    if (expected instanceof RegExp) t.throws(() => chooseRuntime(requested, before), expected, name);
-    else t.strictSame(chooseRuntime(requested, before), expected, name);
+  for (const [flags, before, expected] of cases) {
+    const name = JSON.stringify([flags, before]);
+    if (expected instanceof RegExp) t.throws(() => chooseRuntime(flags, before), expected, name);
+    else t.strictSame(chooseRuntime(flags, before), expected, name);
   }
 });
 
@@ -37,12 +37,12 @@ t.test('a new cluster runs pods as containers if possible, and otherwise as proc
   const unavailable: string[] = [];
   const containerSupport = { placement: 'namespaces', ociRuntime: 'runc' } as const;
   const choose = (
-    requested: Parameters<typeof resolveRuntime>[0],
+    flags: Parameters<typeof resolveRuntime>[0],
     cluster: Partial<Parameters<typeof resolveRuntime>[1]>,
     ...missing: string[]
   ) =>
     resolveRuntime(
-      requested,
+      flags,
       { previousOptions: undefined, nodes: 2, ...cluster },
       {
         checkContainers: async () => (missing.length === 0 ? containerSupport : { missing }),

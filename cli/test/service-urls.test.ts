@@ -3,10 +3,10 @@ import t from 'tap';
 import { formatUrlTable } from '../src/actions/access/services.js';
 import { serviceUrls } from '../src/features/access/service-urls.js';
 
-const makeService = (name: string, spec: Service['spec'], ip = '', published = ''): Service => ({
+const makeService = (name: string, spec: Service['spec'], ip = '', publishedPorts = ''): Service => ({
   apiVersion: 'v1',
   kind: 'Service',
-  metadata: { name, namespace: 'default', annotations: { 'kubelab.dev/published': published } },
+  metadata: { name, namespace: 'default', annotations: { 'kubelab.dev/published': publishedPorts } },
   spec,
   status: { loadBalancer: { ingress: ip === '' ? [] : [{ ip }] } },
 });
@@ -23,10 +23,10 @@ const makeIngress = (name: string, ip: string): Ingress => ({
 });
 
 /**
- * Returns the printed URL table for sample Services and Ingresses. `range` is the first three octets of their
+ * Returns the printed URL table for sample Services and Ingresses. `ipPrefix` is the first three octets of their
  * load balancer IPs.
  */
-function urlTable(inContainers: boolean, range: string): string[] {
+function urlTable(inContainers: boolean, ipPrefix: string): string[] {
   const webSpec = { type: 'LoadBalancer', ports: [{ port: 443, nodePort: 30_081 }, { port: 81 }] };
   const dnsSpec = { type: 'NodePort', ports: [{ port: 53, protocol: 'UDP', nodePort: 32_000 }] };
   const ports = Object.entries({ http: 80, https: 443, 'http-alt': 8080, 'https-alt': 8443 }).map(
@@ -36,11 +36,11 @@ function urlTable(inContainers: boolean, range: string): string[] {
   const urls = serviceUrls({
     services: [
       makeService('inner', { type: 'ClusterIP', ports: [{ port: 80 }] }),
-      makeService('web', webSpec, `${range}.1`, '443/TCP=127.0.0.1:50081'),
+      makeService('web', webSpec, `${ipPrefix}.1`, '443/TCP=127.0.0.1:50081'),
       makeService('dns', dnsSpec, '', '53/UDP=none'),
     ],
-    ingresses: [makeIngress('shop', `${range}.2`), makeIngress('of-nginx', `${range}.3`)],
-    ingressService: makeService('kubelab-ingress', { type: 'LoadBalancer', ports }, `${range}.2`, ingressPorts),
+    ingresses: [makeIngress('shop', `${ipPrefix}.2`), makeIngress('of-nginx', `${ipPrefix}.3`)],
+    ingressService: makeService('kubelab-ingress', { type: 'LoadBalancer', ports }, `${ipPrefix}.2`, ingressPorts),
     inContainers,
   });
   return formatUrlTable(urls, false);

@@ -6,7 +6,7 @@ import { Baseline } from '../src/features/shake/baseline.js';
 import type { ChangeType, Entry, Plan } from '../src/features/shake/contract.js';
 import { builtInIgnores, parseIgnore } from '../src/features/shake/ignores.js';
 import { Recorder } from '../src/features/shake/recorder.js';
-import { change, runOf, stages } from './shake-records.js';
+import { change, makeRun, stages } from './shake-records.js';
 
 /**
  * Compares `actualEntries` against two baseline runs of `scenario`. The `digit` argument differs in each run, and
@@ -18,7 +18,7 @@ function findDifferences(
   { ignore = 'nothing', plan = { kind: 'restart', step: 1 } }: { ignore?: string; plan?: Plan } = {},
 ): string[] {
   const ignores = builtInIgnores.concat(parseIgnore(ignore) ?? []);
-  const baseline = new Baseline(stages, [runOf(scenario(1)), runOf(scenario(2))], ignores);
+  const baseline = new Baseline(stages, [makeRun(scenario(1)), makeRun(scenario(2))], ignores);
   return baseline.findDifferences(actualEntries, 2, plan).map(({ text }) => text.replaceAll('configmaps/default/', ''));
 }
 
@@ -49,11 +49,11 @@ t.test('generated names are distinguished by their owners', async (t) => {
 });
 
 t.test('a reference to the uid of a deleted object with the same name is reported', async (t) => {
-  const scenario = (digit: number, referenced = digit + 5) => [
+  const scenario = (digit: number, referencedDigit = digit + 5) => [
     change(1, { ...objectA, uid: uid(digit) }),
     change(2, { ...objectA, uid: uid(digit) }, {}, 'DELETED'),
     change(2, { ...objectA, uid: uid(digit + 5) }),
-    change(2, { name: 'b' }, { owner: uid(referenced) }),
+    change(2, { name: 'b' }, { owner: uid(referencedDigit) }),
   ];
   t.strictSame(findDifferences(scenario, scenario(3, 3)), [
     'b .owner is "<uid of a deleted a>" instead of "<uid of a>"',
@@ -103,9 +103,9 @@ t.test('an operator may skip a state that it missed, and revisit one that a stal
   t.strictSame(findDifferences(scenario, [], { plan: { kind: 'miss', step: 1, until: 2, trigger } }), []);
   const plan: Plan = { kind: 'stale', step: 2, from: 2, side: 'before', resource: 'shops' };
   t.strictSame(findDifferences(scenario, [...scenario(), ...scenario()], { plan }), []);
-  const revisited = [change(1, objectA), change(1, objectA, {}, 'DELETED'), change(2, objectA)];
+  const recreatedEntries = [change(1, objectA), change(1, objectA, {}, 'DELETED'), change(2, objectA)];
   t.strictSame(
-    findDifferences(() => [change(2, objectA)], revisited, { plan: { ...plan, step: 1, from: 1 } }),
+    findDifferences(() => [change(2, objectA)], recreatedEntries, { plan: { ...plan, step: 1, from: 1 } }),
     [],
   );
   t.strictSame(
@@ -120,14 +120,14 @@ t.test('a stale list may roll a Deployment back and forth, but no pod may stay m
     const entry = change(1, { name, generateName: 'a-' }, {}, type);
     return { ...entry, target: { ...entry.target, resource: 'pods', owner } };
   };
-  const revision = (value: string, type: ChangeType) =>
+  const revisionChange = (value: string, type: ChangeType) =>
     change(1, { ...objectA, annotations: { 'deployment.kubernetes.io/revision': value } }, {}, type);
-  const scenario = () => [revision('2', 'ADDED'), podChange('a-1', 'ADDED')];
-  const rolled = [...scenario(), revision('4', 'MODIFIED'), podChange('a-1', 'DELETED'), podChange('a-2', 'ADDED')];
+  const scenario = () => [revisionChange('2', 'ADDED'), podChange('a-1', 'ADDED')];
+  const rolloutEntries = [...scenario(), revisionChange('4', 'MODIFIED'), podChange('a-1', 'DELETED'), podChange('a-2', 'ADDED')];
   const plan: Plan = { kind: 'stale', step: 1, from: 1, side: 'before', resource: 'shops' };
-  t.strictSame(findDifferences(scenario, rolled, { plan }), []);
-  t.match(findDifferences(scenario, rolled.slice(0, -1), { plan }), [/^pods.* is missing/]);
-  t.match(findDifferences(scenario, rolled), [/was created 2 times/, /revision is "4"/]);
+  t.strictSame(findDifferences(scenario, rolloutEntries, { plan }), []);
+  t.match(findDifferences(scenario, rolloutEntries.slice(0, -1), { plan }), [/^pods.* is missing/]);
+  t.match(findDifferences(scenario, rolloutEntries), [/was created 2 times/, /revision is "4"/]);
 });
 
 t.test('Events and the Leases of elections do not count as activity', async (t) => {

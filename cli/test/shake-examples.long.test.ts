@@ -40,7 +40,7 @@ const symptoms: Readonly<Record<string, RegExp>> = {
   'no-resync': /kube-public\/red is missing/,
 };
 
-function settingsOf(command: readonly string[], patienceMs: number): RunSettings {
+function settingsOf(command: readonly string[], idleTimeoutMs: number): RunSettings {
   return {
     world,
     signal: new AbortController().signal,
@@ -55,7 +55,7 @@ function settingsOf(command: readonly string[], patienceMs: number): RunSettings
     identity: { user: 'operator', groups: ['system:masters'] },
     ignores: builtInIgnores,
     quietMs: 200,
-    patienceMs,
+    idleTimeoutMs,
     timeoutMs: 120_000,
   };
 }

@@ -16,7 +16,7 @@ export function change(
   return { is: 'change', step, type, target, object, revision: 1 };
 }
 
-export function runOf(entries: readonly Entry[], overrides: Partial<Run> = {}): Run {
+export function makeRun(entries: readonly Entry[], overrides: Partial<Run> = {}): Run {
   return { entries, lastStep: 0, differences: [], hasFired: true, pausesMs: new Map(), output: [], ...overrides };
 }
 

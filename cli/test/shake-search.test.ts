@@ -6,7 +6,7 @@ import { type Entry, planKinds, type Run } from '../src/features/shake/contract.
 import { parsePlan, planText } from '../src/features/shake/plan-text.js';
 import { exitCodeOf } from '../src/features/shake/report.js';
 import { type RunRequest, type SearchOptions, search } from '../src/features/shake/search.js';
-import { change, runOf, stages } from './shake-records.js';
+import { change, makeRun, stages } from './shake-records.js';
 
 /** A sample difference, whose text needs escaping in XML. */
 const missingObject = { in: 'existence', object: 'b', path: '', text: 'b is <missing> & "\u0001\uffff' } as const;
@@ -23,10 +23,10 @@ function entriesOf(step: number): Entry[] {
 }
 
 /**
- * Runs a search in which `result` supplies the outcome of each run with a fault. Each fake run takes one
+ * Runs a search in which `outcomeFor` supplies the outcome of each run with a fault. Each fake run takes one
  * second.
  */
-function searchWith(result: (request: RunRequest) => Partial<Run>, options: Partial<SearchOptions> = {}) {
+function searchWith(outcomeFor: (request: RunRequest) => Partial<Run>, options: Partial<SearchOptions> = {}) {
   let nowMs = 0;
   return search(
     {
@@ -43,9 +43,9 @@ function searchWith(result: (request: RunRequest) => Partial<Run>, options: Part
     {
       run: async (request) => {
         nowMs += 1_000;
-        return runOf(
+        return makeRun(
           request.baseline.stages.flatMap(({ step }) => entriesOf(step)),
-          { lastStep: 3, ...(request.plan && result(request)) },
+          { lastStep: 3, ...(request.plan && outcomeFor(request)) },
         );
       },
       signal: new AbortController().signal,
@@ -86,8 +86,8 @@ t.test('a plan passes only if its fault fired, and a difference counts only if i
     ['inconclusive', () => ({ hasFired: false, differences: [missingObject] })],
     ['inconclusive', ({ timeoutFactor }) => ({ differences: timeoutFactor === undefined ? [missingObject] : [] })],
   ];
-  for (const [outcome, result] of cases) {
-    const report = await searchWith(result, { plans: [{ kind: 'restart', step: 1 }] });
+  for (const [outcome, outcomeFor] of cases) {
+    const report = await searchWith(outcomeFor, { plans: [{ kind: 'restart', step: 1 }] });
     t.equal(report.plans[0]?.outcome, outcome);
     t.equal(exitCodeOf(report), 3);
     t.match(formatJunitXml(report), 'tests="1" failures="0" errors="0" skipped="1"');

@@ -8,8 +8,8 @@ import t from 'tap';
 import { writeSite } from '../src/actions/site/write-site.js';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
-const quiet = () => undefined;
-const terminal = { print: quiet, write: quiet, progress: quiet, colour: false };
+const noop = () => undefined;
+const terminal = { print: noop, write: noop, progress: noop, colour: false };
 const host = { world: createRealWorld({ host: 'test' }), root, version: '1.2.3', terminal, env: {} };
 const makeLabYaml = (file: string) => `title: Mine\ngoal: Learn.\nsteps:\n  - apply: ${file}\n`;
 const manifest = 'apiVersion: v1\nkind: Namespace\nmetadata: { name: mine }\n';

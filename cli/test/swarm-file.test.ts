@@ -29,9 +29,9 @@ const stackYaml = swarmFile(swarmTopology);
 const stack: Stack = parse(stackYaml, { merge: true });
 
 t.test('each component runs in one container of the stack', async (t) => {
-  const placed = containers.flatMap(({ components }) => components.map(({ name }) => name));
+  const placedNames = containers.flatMap(({ components }) => components.map(({ name }) => name));
   const allNames = instancesOf(swarmTopology).map(({ name }) => name);
-  t.strictSame(placed.toSorted(), allNames.toSorted());
+  t.strictSame(placedNames.toSorted(), allNames.toSorted());
 });
 
 t.test('if any one machine fails, each kind of component still runs, except for observers', async (t) => {
@@ -50,16 +50,16 @@ t.test('if any one machine fails, each kind of component still runs, except for 
 });
 
 t.test('the network has addresses for all tasks, and for the replacements of a failed machine', async (t) => {
-  const replacements = Math.max(...machines.map((machine) => containersOn(machine).length));
-  t.ok(containers.length + machines.length + replacements <= swarmAddresses('10.0.77').length);
+  const replacementCount = Math.max(...machines.map((machine) => containersOn(machine).length));
+  t.ok(containers.length + machines.length + replacementCount <= swarmAddresses('10.0.77').length);
 });
 
 t.test('each volume stays on the same machine as in released versions', async (t) => {
   const placements = Object.values(stack.services).flatMap(({ volumes = [], deploy }) =>
     volumes.map((volume) => `${volume} ${deploy.placement.constraints}`),
   );
-  const released = { 'etcd-raft-0': 1, 'etcd-raft-1': 2, 'etcd-raft-2': 3, 'chaos-0': 3 };
-  for (const [volume, machine] of Object.entries({ ...released, 'node-1': 1, 'node-2': 2, 'node-3': 3 }))
+  const releasedPlacements = { 'etcd-raft-0': 1, 'etcd-raft-1': 2, 'etcd-raft-2': 3, 'chaos-0': 3 };
+  for (const [volume, machine] of Object.entries({ ...releasedPlacements, 'node-1': 1, 'node-2': 2, 'node-3': 3 }))
     t.ok(placements.includes(`${volume}:/data node.labels.kubelab == ${machine}`), volume);
 });
 

@@ -4,7 +4,7 @@ import { lowPortsCommand } from '@kubelab/world/helpers';
 import { missingPrograms } from '@kubelab/world/needs';
 import t from 'tap';
 
-const preflight = fileURLToPath(new URL('../../../services/kubelet/assets/preflight.sh', import.meta.url));
+const preflightScript = fileURLToPath(new URL('../../../services/kubelet/assets/preflight.sh', import.meta.url));
 
 t.test('the advised settings apply at once, and again after a boot', async (t) => {
   const skip = missingPrograms('sysctl', 'ip');
@@ -20,7 +20,7 @@ t.test('the advised settings apply at once, and again after a boot', async (t) =
       mount --bind "$1" /etc/sysctl.d
       sysctl -qw net.ipv4.ip_forward=0
       find /etc/sysctl.d -name '*.conf' -exec sysctl -qp {} +`;
-    const command = ['sh', '-ec', `${bootScript}\n${script}`, preflight, folder];
+    const command = ['sh', '-ec', `${bootScript}\n${script}`, preflightScript, folder];
     return spawnSync('unshare', ['--map-root-user', '--net', '--mount', ...command], { encoding: 'utf8' });
   };
   if (runAfterBoot('').status !== 0) return void t.pass(t.name, { skip: 'needs user namespaces' });

@@ -27,7 +27,7 @@ function startCommand(t: Test, [program = '', ...args]: readonly string[], env: 
     child[stream].on('data', (bytes: Buffer) => {
       output[stream] += bytes.toString();
     });
-  const printed = async (stream: 'stdout' | 'stderr', pattern: RegExp) => {
+  const waitForOutput = async (stream: 'stdout' | 'stderr', pattern: RegExp) => {
     while (!pattern.test(output[stream])) await once(child[stream], 'data');
     return pattern.exec(output[stream])?.[0] ?? '';
   };
@@ -35,7 +35,7 @@ function startCommand(t: Test, [program = '', ...args]: readonly string[], env: 
     const files = readdirSync(directory).filter((name) => name.startsWith('kubelab-'));
     return { code, files, ...output };
   });
-  return { child, printed, closed };
+  return { child, waitForOutput, closed };
 }
 
 t.test('the command gets KUBECONFIG, its arguments and stdio, and temporary files are removed', async (t) => {
@@ -49,7 +49,7 @@ t.test('the command gets KUBECONFIG, its arguments and stdio, and temporary file
 });
 
 t.test('SIGTERM is forwarded to the command, and the cluster is removed despite --keep', async (t) => {
-  const { child, printed, closed } = startCommand(t, [
+  const { child, waitForOutput, closed } = startCommand(t, [
     ...minimalTestCommand,
     '--keep',
     '--',
@@ -57,7 +57,7 @@ t.test('SIGTERM is forwarded to the command, and the cluster is removed despite 
     '-c',
     'echo runs; exec sleep 600',
   ]);
-  await printed('stdout', /runs/);
+  await waitForOutput('stdout', /runs/);
   child.stdout.destroy(); // Unlike in other kubelab commands, a closed pipe must not turn the exit code into 0.
   child.kill('SIGTERM');
   t.strictSame(await closed, { code: 143, files: [], stdout: 'runs\n', stderr: '' });
@@ -70,17 +70,17 @@ t.test('in a terminal, the command can open /dev/tty and gets Ctrl-C once', asyn
     process.on('SIGTERM', () => process.exit(40 + count)); console.log('runs');`;
   const argv = [...minimalTestCommand, '--', process.execPath, '-e', sigintCounterScript];
   const commandLine = argv.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ');
-  const { child, printed, closed } = startCommand(t, ['script', '-qec', `exec ${commandLine}`, '/dev/null'], {
+  const { child, waitForOutput, closed } = startCommand(t, ['script', '-qec', `exec ${commandLine}`, '/dev/null'], {
     SHELL: '/bin/sh',
   });
-  await printed('stdout', /runs/);
+  await waitForOutput('stdout', /runs/);
   child.stdin.write('\x03');
   t.equal((await closed).code, 41);
 });
 
 t.test('--keep prints a link that signs in to the dashboard', async (t) => {
-  const { child, printed, closed } = startCommand(t, [...minimalTestCommand, '--keep', '--', 'sh', '-c', 'exit 3']);
-  const loginLink = new URL(await printed('stderr', /http:\S+(?=\n)/));
+  const { child, waitForOutput, closed } = startCommand(t, [...minimalTestCommand, '--keep', '--', 'sh', '-c', 'exit 3']);
+  const loginLink = new URL(await waitForOutput('stderr', /http:\S+(?=\n)/));
   const loginResponse = await fetch(loginLink, { redirect: 'manual' });
   const headers = { cookie: loginResponse.headers.get('set-cookie')?.split(';')[0] ?? '' };
   const fetchText = async (path: string) => (await fetch(loginLink.origin + path, { headers })).text();

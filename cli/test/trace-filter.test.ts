@@ -6,7 +6,7 @@ import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { TraceMerger } from '../src/actions/trace/merger.js';
 import { createNamedObject } from '../src/cluster/named-object.js';
-import { matchesFilter, requireKnown } from '../src/features/trace/message-filter.js';
+import { matchesFilter, requireKnownComponent } from '../src/features/trace/message-filter.js';
 import { RoutineMessages } from '../src/features/trace/routine-messages.js';
 
 const makeRecord = (n: number): MessageRecord => ({
@@ -54,13 +54,13 @@ t.test('for an unknown component, the error lists the existing ones', async (t) 
     'kubelab-trace',
     '127.64.1.2',
   ])
-    t.doesNotThrow(() => requireKnown(knownName, components), knownName ?? 'none');
+    t.doesNotThrow(() => requireKnownComponent(knownName, components), knownName ?? 'none');
   const expectedError = {
     exitCode: 2,
     message: /unknown component 'apisrver'. Choose from: apiserver, node, client/,
   };
-  t.throws(() => requireKnown('apisrver', components), expectedError);
-  t.throws(() => requireKnown('apiserver-7', components), { message: /'apiserver-7'/ });
+  t.throws(() => requireKnownComponent('apisrver', components), expectedError);
+  t.throws(() => requireKnownComponent('apiserver-7', components), { message: /'apiserver-7'/ });
 });
 
 const makeMessage = (kind: string, key: string, timeMs = 0): MessageRecord => ({ ...makeRecord(timeMs), kind, key });
@@ -70,8 +70,8 @@ t.test(
   async (t) => {
     const leaseWrite = makeMessage('store.txn', '/registry/coordination.k8s.io/leases/kube-node-lease/node-1', 1_000);
     const podWrite = makeMessage('store.txn', '/registry/core/pods/default/web', 5_000);
-    const routine = new RoutineMessages();
-    for (const entry of [leaseWrite, podWrite]) routine.observe(entry);
+    const routineMessages = new RoutineMessages();
+    for (const entry of [leaseWrite, podWrite]) routineMessages.observe(entry);
     for (const entry of [
       leaseWrite,
       makeMessage('Heartbeat', 'term 2'),
@@ -82,7 +82,7 @@ t.test(
       makeMessage('Commit', 'term 2 commit 7', 1_090),
       makeMessage('dns AAAA', 'web.default.svc.cluster.local NODATA'),
     ])
-      t.ok(routine.isRoutine(entry), `${entry.kind} ${entry.key}`);
+      t.ok(routineMessages.isRoutine(entry), `${entry.kind} ${entry.key}`);
     for (const entry of [
       podWrite,
       makeMessage('AppendEntries', 'term 2 idx 8..8', 5_010),
@@ -92,7 +92,7 @@ t.test(
       makeMessage('dns AAAA', 'web NXDOMAIN'),
       makeMessage('store.watch', '/registry/coordination.k8s.io/leases/kube-node-lease/node-1 and 2 more'),
     ])
-      t.notOk(routine.isRoutine(entry), `${entry.kind} ${entry.key}`);
+      t.notOk(routineMessages.isRoutine(entry), `${entry.kind} ${entry.key}`);
   },
 );
 
@@ -113,7 +113,7 @@ t.test('--about selects the requests, keys and watch events of one object', asyn
 });
 
 t.test('messages of history-0 and reads by the CLI are hidden unless a filter selects them', async (t) => {
-  const routine = new RoutineMessages();
+  const routineMessages = new RoutineMessages();
   const sent = (from: string, to: string, kind: string) => ({ ...makeMessage(kind, ''), from, to });
   const observerMessages = [
     sent('kubelab-trace', 'etcd-raft-0', 'store.range'),
@@ -124,33 +124,33 @@ t.test('messages of history-0 and reads by the CLI are hidden unless a filter se
   ];
   for (const entry of observerMessages) {
     const name = `${entry.from} > ${entry.to}`;
-    t.ok(routine.hides(entry, { all: false }), name);
-    t.notOk(routine.hides(entry, { all: true }), name);
-    t.notOk(routine.hides(entry, { all: false, kind: entry.kind }), name);
-    t.notOk(routine.hides(entry, { all: false, from: entry.from, to: entry.to }), name);
+    t.ok(routineMessages.hides(entry, { all: false }), name);
+    t.notOk(routineMessages.hides(entry, { all: true }), name);
+    t.notOk(routineMessages.hides(entry, { all: false, kind: entry.kind }), name);
+    t.notOk(routineMessages.hides(entry, { all: false, from: entry.from, to: entry.to }), name);
   }
-  t.ok(routine.hides(sent('node-1', 'history-0', 'kubelet.logs'), { all: false, from: 'node-1' }));
+  t.ok(routineMessages.hides(sent('node-1', 'history-0', 'kubelet.logs'), { all: false, from: 'node-1' }));
   t.notOk(
-    routine.hides(sent('kubelab-trace', 'apiserver-0', 'PATCH'), { all: false }),
+    routineMessages.hides(sent('kubelab-trace', 'apiserver-0', 'PATCH'), { all: false }),
     'a write by a kubelab command is shown',
   );
   t.notOk(
-    routine.hides(sent('client', 'apiserver-0', 'GET /api/v1/pods'), { all: false }),
+    routineMessages.hides(sent('client', 'apiserver-0', 'GET /api/v1/pods'), { all: false }),
     "kubectl's reads are shown",
   );
 });
 
 t.test("etcd reads are hidden if only a kubelab command's request can have caused them", async (t) => {
-  const routine = new RoutineMessages();
-  const query = (from: string, timeMs: number) => ({ ...makeMessage('GET', '/api/v1/pods', timeMs), from });
-  const requests = [query('kubelab', 1_000), query('kubelab', 5_000), query('node-1', 5_020)];
+  const routineMessages = new RoutineMessages();
+  const makeGetRequest = (from: string, timeMs: number) => ({ ...makeMessage('GET', '/api/v1/pods', timeMs), from });
+  const requests = [makeGetRequest('kubelab', 1_000), makeGetRequest('kubelab', 5_000), makeGetRequest('node-1', 5_020)];
   const reads = [1_010, 5_010, 9_000].map((ms) => [
     makeMessage('store.range', '/x', ms),
     makeMessage('ReadIndex', '', ms),
   ]);
-  for (const entry of [...requests, ...reads.flat()]) routine.observe(entry);
+  for (const entry of [...requests, ...reads.flat()]) routineMessages.observe(entry);
   t.strictSame(
-    reads.map((pair) => pair.map((read) => routine.hides(read, { all: false }))),
+    reads.map((pair) => pair.map((read) => routineMessages.hides(read, { all: false }))),
     [
       [true, true],
       [false, false],
@@ -159,7 +159,7 @@ t.test("etcd reads are hidden if only a kubelab command's request can have cause
   );
   const traceMessage = { ...makeMessage('store.range', '/x', 1_010), from: 'kubelab-trace' };
   t.notOk(
-    routine.hides(traceMessage, { all: false, from: 'kubelab-trace' }),
+    routineMessages.hides(traceMessage, { all: false, from: 'kubelab-trace' }),
     'shown if --from asks for them',
   );
 });

@@ -1,7 +1,7 @@
 import type { SpanRecord } from '@kubelab/telemetry';
 import t from 'tap';
 import { formatObjectHistory } from '../src/actions/trace/history-lines.js';
-import { revisionCauseLines } from '../src/actions/trace/trace-object.js';
+import { explainLatestRevision } from '../src/actions/trace/trace-object.js';
 import { formatSpanTree } from '../src/actions/trace/trace-spans.js';
 import { formatCausalPath } from '../src/actions/trace/way-lines.js';
 import { describeRevisions } from '../src/features/trace/object-history.js';
@@ -78,7 +78,7 @@ t.test('the causal path lists each step, marks slow steps, and sums the time per
 });
 
 t.test('the span tree starts at the request, shows Raft details once, and labels conflicts', async (t) => {
-  const raft = (id: number, parentId: number, instance: string, role: string) =>
+  const makeRaftSpan = (id: number, parentId: number, instance: string, role: string) =>
     span([id, parentId], [instance, 'raft append+fsync'], [12, 18], { 'raft.role': role });
   const conflictMessage = 'Operation cannot be fulfilled on pods "web": the object has been modified; please';
   const allSpans = [
@@ -86,10 +86,10 @@ t.test('the span tree starts at the request, shows Raft details once, and labels
       ...original,
       ...(original.parentSpanId === '' ? { parentSpanId: 'f'.repeat(16) } : {}),
     })),
-    raft(10, 2, 'etcd-raft-0', 'leader'),
-    raft(11, 2, 'etcd-raft-1', 'follower'),
-    raft(12, 8, 'etcd-raft-0', 'leader'),
-    raft(13, 8, 'etcd-raft-1', 'follower'),
+    makeRaftSpan(10, 2, 'etcd-raft-0', 'leader'),
+    makeRaftSpan(11, 2, 'etcd-raft-1', 'follower'),
+    makeRaftSpan(12, 8, 'etcd-raft-0', 'leader'),
+    makeRaftSpan(13, 8, 'etcd-raft-1', 'follower'),
     { ...span([14, 99], ['node-2', 'container start', 'db'], [5, 9]), error: conflictMessage },
   ].map((original) => ({
     ...original,
@@ -143,21 +143,21 @@ t.test("an object's history shows the time, author, change and cause of each rev
 });
 
 t.test('a filter without matches suggests values that would match', async (t) => {
-  const passing = new SeenMessageKinds();
+  const seenKinds = new SeenMessageKinds();
   const addMessage = (from: string, to: string, kind: string) =>
-    passing.add({ from, to, kind, key: '', bytes: 1, timeMs: 1, direction: 'send', trace: undefined });
-  t.equal(passing.hint({}), 'no component has sent anything');
+    seenKinds.add({ from, to, kind, key: '', bytes: 1, timeMs: 1, direction: 'send', trace: undefined });
+  t.equal(seenKinds.hint({}), 'no component has sent anything');
   addMessage('etcd-raft-0', 'etcd-raft-1', 'AppendEntries');
   addMessage('apiserver-0', 'etcd-raft-1', 'store.txn');
   addMessage('apiserver-1', 'etcd-raft-0', 'store.range');
   const filter = { from: 'apiserver', to: 'etcd-raft' };
   t.equal(
-    passing.hint({ ...filter, kind: 'AppendEntries' }),
+    seenKinds.hint({ ...filter, kind: 'AppendEntries' }),
     'AppendEntries is sent here: etcd-raft > etcd-raft',
   );
-  t.equal(passing.hint({ ...filter, kind: 'Vote' }), 'kinds of messages there: store.txn, store.range');
+  t.equal(seenKinds.hint({ ...filter, kind: 'Vote' }), 'kinds of messages there: store.txn, store.range');
   t.equal(
-    passing.hint({ from: 'node' }),
+    seenKinds.hint({ from: 'node' }),
     'messages are sent here: etcd-raft > etcd-raft, apiserver > etcd-raft',
   );
 });
@@ -169,7 +169,7 @@ t.test('for an object, the latest revision with a known trace is explained', asy
     object: {},
     trace: `00-${traceId}-${spanId.padStart(16, '0')}-${flags}`,
   });
-  const explainRevisions = (...states: readonly StoredState[]) => revisionCauseLines(terminal, states, spans).join('\n');
+  const explainRevisions = (...states: readonly StoredState[]) => explainLatestRevision(terminal, states, spans).join('\n');
   t.match(explainRevisions(makeState(7, '8', '01')), /^What led to revision 7(?!.*Later revisions)/s);
   t.match(
     explainRevisions(makeState(7, '8', '01'), makeState(8, 'ff', '00')),

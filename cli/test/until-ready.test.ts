@@ -23,9 +23,9 @@ async function runUpWithFaults(faults: string[], components: object[]): Promise<
   const world = simulation.world('machine');
   const lines: string[] = [];
   const terminal = { progress: (line: string): void => void lines.push(line) } as Terminal;
-  const progress = async () =>
+  const readStatus = async () =>
     ({ ready: false, components: components as readonly object[] }) as ClusterStatus;
-  const result = untilReady(world, terminal, progress, world.clock.monotonicMs(), async () => faults).then(
+  const result = untilReady(world, terminal, readStatus, world.clock.monotonicMs(), async () => faults).then(
     () => lines.filter((line) => line.startsWith('warning')).join('\n'),
     (error: Error) => `error: ${error.message}`,
   );
@@ -65,7 +65,7 @@ async function slowStart({ stepMs, load }: { stepMs: number; load: number }): Pr
   const lines: string[] = [];
   const terminal = { progress: (line: string): void => void lines.push(line) } as Terminal;
   const startedMs = world.clock.monotonicMs();
-  const progress = async () => {
+  const readStatus = async () => {
     const elapsedSteps = (world.clock.monotonicMs() - startedMs) / stepMs;
     const components: readonly object[] = [1, 2, 3].map((step) => ({
       ...makeReady(`dns-${step}`),
@@ -77,7 +77,7 @@ async function slowStart({ stepMs, load }: { stepMs: number; load: number }): Pr
     await world.disk.makeDirectory('/proc');
     await world.disk.writeFileAtomic('/proc/loadavg', `${load}.00 1.00 1.00 3/200 99\n`);
     await world.disk.writeFileAtomic('/proc/stat', 'cpu  2\ncpu0 1\ncpu1 1\n');
-    await untilReady(world, terminal, progress, startedMs);
+    await untilReady(world, terminal, readStatus, startedMs);
     lines.push('done');
   };
   start().catch((error: Error) => lines.push(error.message.replace(/;.*/, '')));

@@ -5,7 +5,7 @@ import type { Change } from '@kubelab/history/changes';
 import t from 'tap';
 import { describeBinding } from '../src/features/why/why-binder.js';
 
-const podWith = (...managedFields: ManagedFieldsEntry[]): Pod => ({
+const makePod = (...managedFields: ManagedFieldsEntry[]): Pod => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name: 'web', namespace: 'lab', uid: 'new', managedFields },
@@ -40,7 +40,7 @@ const scheduled = (uid: string, component: string): Event => ({
 t.test('the history names the user who bound the pod, and ignores an earlier pod of that name', async (t) => {
   const changes = [makeBindingChange('old', 'system:kube-scheduler'), makeBindingChange('new', 'jane')];
   t.equal(
-    describeBinding({ pod: podWith(creatorEntry), events: [scheduled('new', 'somebody')], changes }),
+    describeBinding({ pod: makePod(creatorEntry), events: [scheduled('new', 'somebody')], changes }),
     'pod lab/web was bound to node-2 by the user jane (client my-scheduler) at 2026-01-01T00:00:00.000Z',
   );
 });
@@ -50,21 +50,21 @@ t.test('without the history, the scheduler is identified from managedFields or a
   const changes = 'history-0 does not answer';
   const binderEntry = { manager: 'mine', subresource: 'binding', fieldsV1: nodeNameField };
   t.match(
-    describeBinding({ pod: podWith(creatorEntry, binderEntry), events: [], changes }),
+    describeBinding({ pod: makePod(creatorEntry, binderEntry), events: [], changes }),
     'bound to node-2 by mine,',
   );
   const events = [scheduled('old', 'default-scheduler'), scheduled('new', 'mine')];
-  t.match(describeBinding({ pod: podWith(creatorEntry), events, changes }), 'by mine, according to its Event');
+  t.match(describeBinding({ pod: makePod(creatorEntry), events, changes }), 'by mine, according to its Event');
 });
 
 t.test('a pod counts as assigned by its author only if the author wrote spec.nodeName', async (t) => {
   const authorEntry = { ...creatorEntry, fieldsV1: nodeNameField };
   t.match(
-    describeBinding({ pod: podWith(authorEntry), events: [], changes: [] }),
+    describeBinding({ pod: makePod(authorEntry), events: [], changes: [] }),
     'was assigned directly to node-2',
   );
   t.equal(
-    describeBinding({ pod: podWith(creatorEntry), events: [], changes: 'history-0 does not answer' }),
+    describeBinding({ pod: makePod(creatorEntry), events: [], changes: 'history-0 does not answer' }),
     'pod lab/web is on node-2, but it is not known who put it there: history-0 does not answer',
   );
 });

@@ -4,7 +4,7 @@ import type { DecisionRecord } from '@kubelab/scheduler';
 import t from 'tap';
 import { formatDecision } from '../src/actions/why/why.js';
 import { etcdProblem } from '../src/features/why/api-outage.js';
-import { noDecisionMessage, podOf } from '../src/features/why/decisions.js';
+import { noDecisionMessage, extractPod } from '../src/features/why/decisions.js';
 
 const terminal = { print: () => {}, write: () => {}, progress: () => {}, colour: false };
 const scheduledDecision: DecisionRecord = {
@@ -93,16 +93,16 @@ t.test('the pod is read from a manifest, or from the template of a workload', as
     spec: { template: { metadata: { labels: { app: 'd' } }, spec } },
   };
   const service = { apiVersion: 'v1', kind: 'Service', metadata: { name: 's' }, spec: {} };
-  t.match(podOf([service, { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec }], 'default'), {
+  t.match(extractPod([service, { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec }], 'default'), {
     metadata: { name: 'p', namespace: 'default' },
   });
-  t.match(podOf([deployment], 'default'), {
+  t.match(extractPod([deployment], 'default'), {
     kind: 'Pod',
     metadata: { name: 'd-what-if', namespace: 'prod', labels: { app: 'd' } },
     spec,
   });
-  t.match(podOf([cronJob], 'default'), { kind: 'Pod', metadata: { name: 'c-what-if' }, spec });
-  t.throws(() => podOf([service], 'default'), /neither a pod nor a workload/);
+  t.match(extractPod([cronJob], 'default'), { kind: 'Pod', metadata: { name: 'c-what-if' }, spec });
+  t.throws(() => extractPod([service], 'default'), /neither a pod nor a workload/);
 });
 
 t.test('the error for a missing pod differs from that for a pod without a decision', async (t) => {
@@ -111,17 +111,17 @@ t.test('the error for a missing pod differs from that for a pod without a decisi
 });
 
 t.test('only etcd members that are down or unresponsive count against the quorum', async (t) => {
-  const problem = (roles: string[], reasons: ('down' | 'busy' | 'unresponsive')[]) =>
+  const diagnoseEtcd = (roles: string[], reasons: ('down' | 'busy' | 'unresponsive')[]) =>
     etcdProblem({
       values: roles.map((value) => ({ name: 'member', value })),
       missing: reasons.map((reason) => ({ name: 'member', reason })),
     });
-  t.equal(problem(['leader', 'follower'], ['down']), undefined);
-  t.equal(problem(['follower'], ['down', 'busy']), undefined);
-  t.equal(problem([], []), undefined, 'an external etcd');
-  t.equal(problem(['follower', 'follower'], ['unresponsive']), 'etcd has no reachable leader');
+  t.equal(diagnoseEtcd(['leader', 'follower'], ['down']), undefined);
+  t.equal(diagnoseEtcd(['follower'], ['down', 'busy']), undefined);
+  t.equal(diagnoseEtcd([], []), undefined, 'an external etcd');
+  t.equal(diagnoseEtcd(['follower', 'follower'], ['unresponsive']), 'etcd has no reachable leader');
   t.equal(
-    problem(['leader', 'learner'], ['down', 'unresponsive']),
+    diagnoseEtcd(['leader', 'learner'], ['down', 'unresponsive']),
     'etcd has no quorum (1 of 3 members responding)',
   );
 });

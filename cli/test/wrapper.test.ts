@@ -52,16 +52,16 @@ function createMockMachine(t: Test, mockNames: readonly string[]) {
   const record = join(home, 'record');
   const run = (cwd: string, [command = '', ...args]: readonly string[], env: object = {}) =>
     spawnSync(command, args, { cwd, input: 'piped', encoding: 'utf8', env: { PATH: bin, record, ...env } });
-  return { home, run, recorded: () => readFileSync(record, 'utf8').split('\n').slice(0, -1) };
+  return { home, run, recordedLines: () => readFileSync(record, 'utf8').split('\n').slice(0, -1) };
 }
 
 t.test('the wrapper mounts the whole checkout, and passes on arguments, input and exit code', async (t) => {
-  const { run, recorded } = createMockMachine(t, ['docker', 'docker-compose']);
+  const { run, recordedLines } = createMockMachine(t, ['docker', 'docker-compose']);
   const result = run(join(checkout, 'examples'), ['../kubelab', 'why', 'a b', '', '$(id) *'], {
     code: '3',
   });
   t.has(result, { status: 3, stdout: 'piped', stderr: 'a message\n' });
-  t.strictSame(recorded(), [
+  t.strictSame(recordedLines(), [
     checkout,
     ...'compose run --rm --no-deps -T'.split(' '),
     '--volume',
@@ -83,14 +83,14 @@ t.test('the wrapper mounts the whole checkout, and passes on arguments, input an
 });
 
 t.test('outside the checkout, the symlinked wrapper mounts the working directory', async (t) => {
-  const { home, run, recorded } = createMockMachine(t, ['docker']);
+  const { home, run, recordedLines } = createMockMachine(t, ['docker']);
   run(home, ['kubelab', 'status']);
-  t.equal(recorded()[0], checkout);
-  t.match(recorded().join(' '), `--volume ${home}:/work --workdir /work -e`);
-  t.ok(recorded().includes('KUBELAB_COMMAND=kubelab'));
+  t.equal(recordedLines()[0], checkout);
+  t.match(recordedLines().join(' '), `--volume ${home}:/work --workdir /work -e`);
+  t.ok(recordedLines().includes('KUBELAB_COMMAND=kubelab'));
   writeFileSync(join(home, 'five-nodes.yml'), '');
   run(home, ['kubelab', 'status'], { COMPOSE_FILE: 'five-nodes.yml:more.yml' });
-  t.equal(recorded()[0], home, 'Compose finds the files of COMPOSE_FILE');
+  t.equal(recordedLines()[0], home, 'Compose finds the files of COMPOSE_FILE');
 });
 
 t.test('the wrapper hides the progress messages of docker-compose 1.29', async (t) => {
@@ -103,7 +103,7 @@ t.test('the wrapper hides the progress messages of docker-compose 1.29', async (
 });
 
 t.test('the wrapper runs the Docker steps that a command writes, and then `kubelab finish`', async (t) => {
-  const { home, run, recorded } = createMockMachine(t, []);
+  const { home, run, recordedLines } = createMockMachine(t, []);
   mkdirSync(join(home, '.compose'));
   copyFileSync(join(checkout, 'kubelab'), join(home, 'kubelab'));
   const dockerScript = `#!/bin/sh
@@ -116,14 +116,14 @@ esac`;
   writeFileSync(join(home, 'bin/docker'), dockerScript, { mode: 0o755 });
   const addNode = (plan: string) => run(join(home, 'bin'), ['../kubelab', 'add', 'node'], { plan });
   t.match(addNode('files a.yml:my b.yml\ncompose up node-3\nvolume rm x\nresume add.node-3\n'), { status: 0 });
-  t.match(recorded(), [
+  t.match(recordedLines(), [
     `--volume ${home}:/work --workdir /work -e`,
     'a.yml:my b.yml|compose up node-3',
     'a.yml:my b.yml|volume rm x',
     /KUBELAB_RESUME=add.node-3 .* kubelab finish$/,
   ]);
   t.match(addNode('compose fails\ncompose never\n'), { status: 7, stderr: "'../kubelab finish' completes" });
-  t.equal(recorded().at(-1), '|compose fails');
+  t.equal(recordedLines().at(-1), '|compose fails');
   t.strictSame(readdirSync(join(home, '.compose')), []);
 });
 
@@ -156,7 +156,7 @@ done`;
  * commands. `$state` is the output of `docker container inspect`.
  */
 function withIdleContainer(t: Test) {
-  const { home, run, recorded } = createMockMachine(t, []);
+  const { home, run, recordedLines } = createMockMachine(t, []);
   copyFileSync(join(checkout, 'kubelab'), join(home, 'kubelab'));
   const dockerScript = `#!/bin/sh
 [ "$*" != 'compose version' ] || exit 0
@@ -173,18 +173,18 @@ esac`;
   const runWrapper = (args: readonly string[], extraEnv = {}) => {
     writeFileSync(env.record, '');
     const result = run(home, ['./kubelab', ...args], { ...env, ...extraEnv });
-    return { result, calls: recorded().map((line) => line.split(' ')[0]) };
+    return { result, calls: recordedLines().map((line) => line.split(' ')[0]) };
   };
-  return { home, env, runWrapper, recorded };
+  return { home, env, runWrapper, recordedLines };
 }
 
 t.test('common commands run in the idle container of the project that Compose selects', async (t) => {
-  const { home, runWrapper, recorded } = withIdleContainer(t);
+  const { home, runWrapper, recordedLines } = withIdleContainer(t);
   const firstRun = runWrapper(['kubectl', 'apply', '-f', '-']);
   t.has(firstRun.result, { status: 3, stdout: 'piped', stderr: '' });
   t.strictSame(firstRun.calls, ['ps', 'exec']);
   t.match(
-    recorded()[1],
+    recordedLines()[1],
     /^exec --interactive --workdir \/work .* abc node \S+ --data \/state kubectl apply -f -$/,
   );
   t.strictSame(runWrapper(['status']).calls, ['exec'], 'Compose is queried once');
@@ -207,12 +207,12 @@ for (const [signal, code] of [
   ['HUP', 129],
 ] as const) {
   t.test(`SIG${signal} reaches a command in the idle container`, async (t) => {
-    const { home, env, recorded } = withIdleContainer(t);
+    const { home, env, recordedLines } = withIdleContainer(t);
     const wrapper = spawn(join(home, 'kubelab'), ['kubectl', 'wait'], { cwd: home, env });
     await once(wrapper.stdout, 'data');
     wrapper.kill(`SIG${signal}`);
     t.strictSame(await once(wrapper, 'close'), [code, null]);
-    t.equal(recorded().at(-1), `signal ${signal}`);
+    t.equal(recordedLines().at(-1), `signal ${signal}`);
   });
 }
 

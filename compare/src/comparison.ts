@@ -52,9 +52,9 @@ export class Comparison {
       .digest('hex');
     const cacheFile = join(savedFolder, `${scenario.name}-${digest.slice(0, 12)}.json`);
     const isCached = reuse && existsSync(cacheFile);
-    if (!isCached) this.#reference ??= startKubernetes(gates).then((plane) => Side.open(plane, kubectl));
-    this.#candidate ??= (self ? startKubernetes(gates) : startKubelab(gates)).then((plane) =>
-      Side.open(plane, kubectl),
+    if (!isCached) this.#reference ??= startKubernetes(gates).then((controlPlane) => Side.open(controlPlane, kubectl));
+    this.#candidate ??= (self ? startKubernetes(gates) : startKubelab(gates)).then((controlPlane) =>
+      Side.open(controlPlane, kubectl),
     );
     const [reference, candidate] = await Promise.all([
       isCached ? undefined : this.#reference,

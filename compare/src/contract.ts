@@ -75,7 +75,7 @@ export interface SnapshotOptions {
    * Data to omit because it differs even between two runs of Kubernetes: a field (`Pod.spec.nodeName`; a path
    * passes through lists), the Events of a reason (`Event:Scheduled`) or a kind (`EndpointSlice`).
    */
-  readonly random?: readonly string[];
+  readonly nondeterministic?: readonly string[];
 }
 
 export type PatchType = 'merge' | 'strategic' | 'json' | 'apply';

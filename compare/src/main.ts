@@ -113,9 +113,9 @@ async function main(): Promise<number> {
   const comparison = new Comparison({ kubectl, self, reuse: values.reuse, gates: values.gates });
   for (const signal of ['SIGINT', 'SIGTERM'])
     process.once(signal, () => comparison.close().then(() => process.exit(130)));
-  const results: Verdict[] = [];
+  const scenarioVerdicts: Verdict[] = [];
   const reportOutcome = (outcome: Outcome) => {
-    results.push(verdictOf(outcome, self));
+    scenarioVerdicts.push(verdictOf(outcome, self));
     print(...formatOutcome(outcome, { self, show }));
     if (out !== undefined) writeTranscripts(out, outcome);
   };
@@ -138,10 +138,10 @@ async function main(): Promise<number> {
     await comparison.close();
   }
   const verdictCounts = verdicts.map(
-    (verdict) => `${verdict}: ${results.filter((result) => result === verdict).length}`,
+    (verdict) => `${verdict}: ${scenarioVerdicts.filter((result) => result === verdict).length}`,
   );
-  print(`${results.length} scenarios in ${Math.round(process.uptime())} s; ${verdictCounts.join(', ')}`);
-  return results.includes('differs') || results.includes('broken') ? 1 : 0;
+  print(`${scenarioVerdicts.length} scenarios in ${Math.round(process.uptime())} s; ${verdictCounts.join(', ')}`);
+  return scenarioVerdicts.includes('differs') || scenarioVerdicts.includes('broken') ? 1 : 0;
 }
 
 process.exitCode = await main().catch((error: Error) => {

@@ -16,8 +16,8 @@ import { WriteTracker } from './writes.js';
  * `settle` returns after this many polls without a change. Together they must last over a second, because
  * Kubernetes batches Job and EndpointSlice updates for that long.
  */
-const quietRounds = 6;
-const roundMs = 200;
+const quietPollsNeeded = 6;
+const pollIntervalMs = 200;
 const settleRoundsMax = 150;
 /** The exit code of a program that run() has killed after its timeout. */
 const timeoutCode = 124;
@@ -152,28 +152,28 @@ export class RecordingSession implements Session {
     const deadlineMs = performance.now() + timeoutMs;
     while (!(await condition())) {
       if (performance.now() > deadlineMs) return this.record(`until ${label}`, timedOut);
-      await sleep(roundMs);
+      await sleep(pollIntervalMs);
     }
     this.record(`until ${label}`, true);
   }
 
   async settle(): Promise<void> {
-    for (let round = 0, quiet = 0; quiet < quietRounds; round += 1) {
-      if (round === settleRoundsMax) return this.record('until nothing changes', timedOut);
+    for (let pollCount = 0, quietPollCount = 0; quietPollCount < quietPollsNeeded; pollCount += 1) {
+      if (pollCount === settleRoundsMax) return this.record('until nothing changes', timedOut);
       const changesBefore = this.#changeCount;
       await this.#context.mirror.refresh();
-      await sleep(roundMs);
+      await sleep(pollIntervalMs);
       // This request only serves to make each poll take longer on a busy machine, where the controllers are
       // slower too.
       await this.get('namespaces/default');
-      quiet = this.#changeCount === changesBefore ? quiet + 1 : 0;
+      quietPollCount = this.#changeCount === changesBefore ? quietPollCount + 1 : 0;
     }
   }
 
-  async snapshot(label: string, { random = [] }: SnapshotOptions = {}): Promise<void> {
+  async snapshot(label: string, { nondeterministic = [] }: SnapshotOptions = {}): Promise<void> {
     await this.settle();
     const objects = this.#context.mirror.objects().filter(this.#context.owns);
-    this.#records.push({ label, getMaskedValue: () => snapshotOf(objects, this.#mask, random) });
+    this.#records.push({ label, getMaskedValue: () => snapshotOf(objects, this.#mask, nondeterministic) });
   }
 
   /**

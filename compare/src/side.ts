@@ -125,10 +125,10 @@ export class Side {
   /** Deletes the objects one by one, because Kubernetes takes at least 5 s to delete a namespace. */
   async #purge(matches: (object: KubeObject) => boolean): Promise<void> {
     const removeAll = async () => {
-      const remaining = this.#mirror.objects().filter(matches);
-      for (let offset = 0; offset < remaining.length; offset += deletionsMax)
-        await Promise.all(remaining.slice(offset, offset + deletionsMax).map((object) => this.#remove(object)));
-      if (remaining.length > 0) throw new Error(`${remaining.map(titleOf).join(', ')} remain`);
+      const remainingObjects = this.#mirror.objects().filter(matches);
+      for (let offset = 0; offset < remainingObjects.length; offset += deletionsMax)
+        await Promise.all(remainingObjects.slice(offset, offset + deletionsMax).map((object) => this.#remove(object)));
+      if (remainingObjects.length > 0) throw new Error(`${remainingObjects.map(titleOf).join(', ')} remain`);
       return true;
     };
     await until("the scenario's objects are deleted", removeAll, { timeoutMs: 30_000 });

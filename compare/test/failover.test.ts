@@ -9,7 +9,7 @@ import { compareRuns } from '../src/failover/table.js';
  * Builds a run whose client sends ten requests per second. The fault lasts from 10 s to 45 s, and its first
  * `errorCount` requests fail.
  */
-function runOf(side: SideName, fault: FaultName, errorCount: number, overrides: Partial<Row> = {}): Run {
+function makeRun(side: SideName, fault: FaultName, errorCount: number, overrides: Partial<Row> = {}): Run {
   const logLines = Array.from({ length: 800 }, (_, index) => {
     // Requests after `endMs` (index 700) also fail. They belong to the next fault and must not be counted.
     const fails = (index >= 100 && index < 100 + errorCount) || index > 700;
@@ -20,13 +20,13 @@ function runOf(side: SideName, fault: FaultName, errorCount: number, overrides: 
   return { side, rows: [{ ...row, ...overrides }], logs: { web: logLines.join('\n') } };
 }
 
-const rowOf = (...runs: Run[]) => compareRuns(runs).lines[2];
+const renderFirstRow = (...runs: Run[]) => compareRuns(runs).lines[2];
 
 await t.test("the error count may be outside Kubernetes' range by 25% or by three requests", async (t) => {
-  const differs = (reference: number[], errorCount: number) =>
+  const differs = (referenceCounts: number[], errorCount: number) =>
     compareRuns([
-      ...reference.map((count) => runOf('kubernetes', 'crash', count)),
-      runOf('kubelab', 'crash', errorCount),
+      ...referenceCounts.map((count) => makeRun('kubernetes', 'crash', count)),
+      makeRun('kubelab', 'crash', errorCount),
     ]).differs;
   t.strictSame(
     [29, 30, 100, 101].map((errorCount) => differs([40, 80], errorCount)),
@@ -40,17 +40,17 @@ await t.test("the error count may be outside Kubernetes' range by 25% or by thre
 
 await t.test('a different pass/fail verdict is reported even if the metrics match', async (t) => {
   t.equal(
-    rowOf(runOf('kubernetes', 'drain', 2), runOf('kubelab', 'drain', 0)),
+    renderFirstRow(makeRun('kubernetes', 'drain', 2), makeRun('kubelab', 'drain', 0)),
     '| drain | web | failed | 2 | 0.2 | passed | 0 | 0 | verdict |',
   );
 });
 
 await t.test('a row fails without a recovery during the fault, or with an unstable replica', async (t) => {
-  t.match(rowOf(runOf('kubelab', 'freeze', 50)), '| passed | 50 | 5 | not compared |');
-  t.match(rowOf(runOf('kubelab', 'freeze', 350)), '| failed | 350 | 35 |');
-  t.match(rowOf(runOf('kubelab', 'freeze', 50, { isStable: false })), '| failed | 50 | 5 |');
+  t.match(renderFirstRow(makeRun('kubelab', 'freeze', 50)), '| passed | 50 | 5 | not compared |');
+  t.match(renderFirstRow(makeRun('kubelab', 'freeze', 350)), '| failed | 350 | 35 |');
+  t.match(renderFirstRow(makeRun('kubelab', 'freeze', 50, { isStable: false })), '| failed | 50 | 5 |');
 });
 
 await t.test('a row without requests is an error', async (t) => {
-  t.throws(() => rowOf({ ...runOf('kubelab', 'drain', 0), logs: {} }), /has no requests/);
+  t.throws(() => renderFirstRow({ ...makeRun('kubelab', 'drain', 0), logs: {} }), /has no requests/);
 });

@@ -13,7 +13,7 @@ function makeOutcome(scenario: Scenario, expected: Transcript, actual: Transcrip
 }
 
 /** Returns the masked snapshot of one ReplicaSet per hash, and of pods with the given names. */
-function rollout(hashes: string[], podNames: string[], podFields = {}) {
+function snapshotRollout(hashes: string[], podNames: string[], podFields = {}) {
   const mask = new Mask();
   const objects = [
     ...hashes.map((hash) => ({
@@ -35,18 +35,18 @@ function rollout(hashes: string[], podNames: string[], podFields = {}) {
 t.test(
   'hashes, suffixes and uids are masked, but revisions, numbers and empty values are compared',
   async (t) => {
-    const expected = rollout(['5d8f7c9b4', '66b6c48dd5'], ['web-66b6c48dd5-x7k2p']);
+    const expected = snapshotRollout(['5d8f7c9b4', '66b6c48dd5'], ['web-66b6c48dd5-x7k2p']);
     const hashes = ['kkkhwkttpp', 'cfhkmprtw'];
     const differingPaths = (actual: Transcript) => findDifferences(expected, actual).map(({ path }) => path.join(' '));
-    t.strictSame(differingPaths(rollout(hashes, ['web-cfhkmprtw-bq9zd'])), []);
-    t.strictSame(differingPaths(rollout(hashes, ['web-kkkhwkttpp-bq9zd'])), [
+    t.strictSame(differingPaths(snapshotRollout(hashes, ['web-cfhkmprtw-bq9zd'])), []);
+    t.strictSame(differingPaths(snapshotRollout(hashes, ['web-kkkhwkttpp-bq9zd'])), [
       'Pod/web-<hash 2>-*****',
       'Pod/web-<hash 1>-*****',
     ]);
-    t.strictSame(differingPaths(rollout(hashes, ['web-cfhkmprtw-bq9zd', 'web-cfhkmprtw-22bcd'])), [
+    t.strictSame(differingPaths(snapshotRollout(hashes, ['web-cfhkmprtw-bq9zd', 'web-cfhkmprtw-22bcd'])), [
       'Pod/web-<hash 2>-***** (2)',
     ]);
-    t.strictSame(differingPaths(rollout(hashes, ['web-cfhkmprtw-bq9zd'], { status: null })), [
+    t.strictSame(differingPaths(snapshotRollout(hashes, ['web-cfhkmprtw-bq9zd'], { status: null })), [
       'Pod/web-<hash 2>-***** status',
     ]);
   },

@@ -18,15 +18,15 @@ export async function withKubernetes(runChecks: (kubeconfig: string) => Promise<
   const missingPrerequisites = missingClusterPrerequisites();
   if (missingPrerequisites.length > 0) {
     process.stderr.write(`Kubernetes runs without nodes, which need: ${missingPrerequisites.join(', ')}\n`);
-    const plane = await startRealControlPlane(['--allow-privileged']);
-    await plane.startControllers();
-    return runChecks(plane.kubeconfig('admin')).finally(plane.stop);
+    const controlPlane = await startRealControlPlane(['--allow-privileged']);
+    await controlPlane.startControllers();
+    return runChecks(controlPlane.kubeconfig('admin')).finally(controlPlane.stop);
   }
-  const programs =
+  const binaryFolder =
     process.env.KUBERNETES_SERVERS ??
     join(await fetchFromCondaForge(`kubernetes-server=${kubernetesVersion}`), 'bin');
   if (Object.keys(networkInterfaces()).length > 0)
     return spawnSync('unshare', ['--net', ...process.argv], { stdio: 'inherit' }).status ?? 1;
-  const cluster = await startRealCluster(programs);
+  const cluster = await startRealCluster(binaryFolder);
   return runChecks(cluster.kubeconfig).finally(cluster.stop);
 }

@@ -76,7 +76,7 @@ export class Lab {
   }
 
   path(plural: string, name?: string, { namespace = this.id, sub }: RequestTarget = {}): string {
-    const path = pathOf(this.#resource(plural), namespace, name);
+    const path = pathOf(this.#findResource(plural), namespace, name);
     return sub === undefined ? path : `${path}/${sub}`;
   }
 
@@ -85,7 +85,7 @@ export class Lab {
    * are deleted after the check.
    */
   async create(plural: string, manifest: Manifest, target: RequestTarget = {}): Promise<ApiObject> {
-    const { apiVersion, kind, namespaced } = this.#resource(plural);
+    const { apiVersion, kind, namespaced } = this.#findResource(plural);
     if (plural === 'pods') await this.#untilServiceAccount(target.namespace ?? this.id);
     const { metadata = {}, ...rest } = manifest;
     const name = metadata.generateName === undefined ? { name: this.id } : {};
@@ -112,7 +112,7 @@ export class Lab {
 
   /** Lists over all namespaces. */
   async listAll(plural: string, query: CallOptions['query'] = {}): Promise<ThingList> {
-    const path = pathOf(this.#resource(plural));
+    const path = pathOf(this.#findResource(plural));
     return (await this.request('GET', path, { query })) as ThingList;
   }
 
@@ -274,7 +274,7 @@ export class Lab {
     return sleep(ms);
   }
 
-  #resource(plural: string): Resource {
+  #findResource(plural: string): Resource {
     return this.#customResources.get(plural) ?? resourceOf(plural);
   }
 

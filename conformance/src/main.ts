@@ -17,9 +17,9 @@ import {
   findOutcome,
   renderKubernetesReport,
   parseRecord,
-  recordJson,
+  serializeRecord,
   renderReport,
-  regressions,
+  findRegressions,
 } from './record.js';
 import { runBehaviours } from './run.js';
 
@@ -108,11 +108,11 @@ else
     startsClusters ? await runOnTemporaryClusters() : await runChecks(kubeconfig, selectedChecks),
   );
 
-function recordedOutcomes(): Outcome[] {
+function readRecordedOutcomes(): Outcome[] {
   return existsSync(recordPath) ? parseRecord(readFileSync(recordPath, 'utf8')) : [];
 }
 
-interface Result {
+interface RunResult {
   readonly version: string;
   readonly outcomes: readonly Outcome[];
 }
@@ -130,7 +130,7 @@ function wantsContainers({ area, needs }: Behaviour): boolean {
  * Runs the checks that need containers on a cluster with the namespace runtime, and the rest on an in-process
  * cluster.
  */
-async function runOnTemporaryClusters(): Promise<Result> {
+async function runOnTemporaryClusters(): Promise<RunResult> {
   const containerOutcomes = await runInContainers(selectedChecks.filter(wantsContainers));
   const remainingChecks = selectedChecks.filter((behaviour) => findOutcome(containerOutcomes, behaviour) === undefined);
   const cluster = await startCluster({ nodes: 2, kubernetesVersion: versionText(newestVersion) });
@@ -153,11 +153,11 @@ async function runInContainers(selected: readonly Behaviour[]): Promise<readonly
   return (await runChecks(cluster.kubeconfig, selected).finally(() => cluster.remove())).outcomes;
 }
 
-async function runChecks(kubeconfigPath: string, selected: readonly Behaviour[]): Promise<Result> {
+async function runChecks(kubeconfigPath: string, selected: readonly Behaviour[]): Promise<RunResult> {
   const connection = await Connection.open(kubeconfigPath);
   const facts = await detectClusterFacts(connection, values);
   if (!printsJson) print(`${selected.length} checks, ${connection.server.href} (${facts.version})`);
-  const previousOutcomes = recordedOutcomes();
+  const previousOutcomes = readRecordedOutcomes();
   const outcomes = await runBehaviours(connection, facts, selected, {
     jobs,
     runId: randomBytes(3).toString('hex'),
@@ -187,16 +187,16 @@ async function checkKubernetes(kubeconfigPath: string): Promise<number> {
 }
 
 /** Prints the result, writes the record, and returns the exit code. */
-function reportResult({ version, outcomes }: Result): number {
-  const previousOutcomes = recordedOutcomes();
-  const worse = regressions(previousOutcomes, outcomes);
+function reportResult({ version, outcomes }: RunResult): number {
+  const previousOutcomes = readRecordedOutcomes();
+  const worse = findRegressions(previousOutcomes, outcomes);
   const shouldWrite = titleFilters.length === 0 && (worse.length === 0 || values.accept);
   // Keeps the rows of other areas, including rows that another run has written meanwhile.
   const rows = behaviours.flatMap(
     (behaviour) => findOutcome(outcomes, behaviour) ?? findOutcome(previousOutcomes, behaviour) ?? [],
   );
   if (shouldWrite) {
-    writeFileSync(recordPath, recordJson(rows));
+    writeFileSync(recordPath, serializeRecord(rows));
     writeFileSync(join(root, 'docs/design/conformance.md'), renderReport(rows, version));
   }
   if (printsJson) print(JSON.stringify({ version, outcomes, worse }, null, 2));

@@ -30,7 +30,7 @@ export function renderReport(outcomes: readonly Outcome[], version: string): str
     '',
     `## Results for ${version}`,
     '',
-    ...results(outcomes),
+    ...renderResults(outcomes),
     '## Running the checks',
     '',
     '`npm run conformance` runs the checks on the default version of `kubelab up` and writes this page.',
@@ -54,11 +54,11 @@ export function renderKubernetesReport(outcomes: readonly Outcome[], version: st
     '',
     "When run as root, the command also starts two nodes with Kubernetes' kubelet, kube-proxy and containerd in a separate network namespace. There is no cluster DNS.",
     '',
-    ...results(outcomes),
+    ...renderResults(outcomes),
   ].join('\n');
 }
 
-function results(outcomes: readonly Outcome[]): string[] {
+function renderResults(outcomes: readonly Outcome[]): string[] {
   return [
     ...summary(outcomes),
     '',
@@ -94,18 +94,18 @@ function renderNotPassing(outcomes: readonly Outcome[]): string[] {
 /** conformance/record.json: `STATE` or `STATE: NOTE`, by area and title. */
 type RecordFile = Record<string, Record<string, string>>;
 
-export function recordJson(outcomes: readonly Outcome[]): string {
+export function serializeRecord(outcomes: readonly Outcome[]): string {
   const resultsByArea: RecordFile = {};
   for (const { area, title, state, note } of outcomes)
     resultsByArea[area] = { ...resultsByArea[area], [title]: note === '' ? state : `${state}: ${note}` };
   return `${JSON.stringify(resultsByArea, null, 2)}\n`;
 }
 
-/** Reads the text that recordJson() wrote. */
+/** Reads the text that serializeRecord() wrote. */
 export function parseRecord(text: string): Outcome[] {
   const resultsByArea: RecordFile = JSON.parse(text);
-  return Object.entries(resultsByArea).flatMap(([area, results]) =>
-    Object.entries(results).map(([title, result]) => {
+  return Object.entries(resultsByArea).flatMap(([area, resultsByTitle]) =>
+    Object.entries(resultsByTitle).map(([title, result]) => {
       const state = outcomeStates.find((known) => result.startsWith(known));
       if (state === undefined) throw new Error(`the record of "${title}" has an unknown state: ${result}`);
       return { area, title, state, note: result.slice(`${state}: `.length), tookMs: 0 };
@@ -122,10 +122,10 @@ export function findOutcome(
 }
 
 /** Returns the checks that fail now but are recorded as passing. */
-export function regressions(recordedOutcomes: readonly Outcome[], outcomes: readonly Outcome[]): Outcome[] {
-  const passed = recordedOutcomes.filter(({ state }) => state === 'passes' || state === 'second try');
+export function findRegressions(recordedOutcomes: readonly Outcome[], outcomes: readonly Outcome[]): Outcome[] {
+  const passedOutcomes = recordedOutcomes.filter(({ state }) => state === 'passes' || state === 'second try');
   return outcomes.filter(
-    (outcome) => outcome.state === 'fails' && findOutcome(passed, outcome) !== undefined,
+    (outcome) => outcome.state === 'fails' && findOutcome(passedOutcomes, outcome) !== undefined,
   );
 }
 

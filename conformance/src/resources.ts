@@ -58,19 +58,19 @@ const table: Readonly<Record<string, readonly [string, string]>> = {
   ],
 };
 
-const resources = new Map<string, Resource>();
+const resourcesByName = new Map<string, Resource>();
 for (const [apiVersion, listsByScope] of Object.entries(table))
   listsByScope.forEach((entryList, scopeIndex) => {
     for (const entry of entryList.split(' ').filter((part) => part !== '')) {
       const [name = '', kind = ''] = entry.split(':');
       const [plural = ''] = name.split('.');
-      resources.set(name, { apiVersion, kind, plural, namespaced: scopeIndex === 0 });
+      resourcesByName.set(name, { apiVersion, kind, plural, namespaced: scopeIndex === 0 });
     }
   });
 
 /** Finds a built-in resource by its plural; events of events.k8s.io are `events.events.k8s.io`. */
 export function resourceOf(plural: string): Resource {
-  const found = resources.get(plural);
+  const found = resourcesByName.get(plural);
   if (found === undefined) throw new Error(`no resource '${plural}' in resources.ts`);
   return found;
 }

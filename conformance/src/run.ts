@@ -38,7 +38,7 @@ export async function runBehaviours(
   let attemptCount = 0;
   const runAttempt = async (behaviour: Behaviour) => {
     attemptCount += 1;
-    const latestOutcome = await runOne(servers, facts, behaviour, `conformance-${runId}-${attemptCount}`);
+    const latestOutcome = await runCheck(servers, facts, behaviour, `conformance-${runId}-${attemptCount}`);
     const outcome = mergeAttempts(outcomes.get(behaviour), latestOutcome);
     outcomes.set(behaviour, outcome);
     return outcome;
@@ -66,7 +66,7 @@ export function mergeAttempts(firstOutcome: Outcome | undefined, latestOutcome: 
   return { ...latestOutcome, state: 'second try', note: firstOutcome.note };
 }
 
-async function runOne(
+async function runCheck(
   servers: Pick<Lab, 'connection' | 'webhooks'>,
   facts: ClusterFacts,
   { area, title, needs, since, limitMs, run }: Behaviour,

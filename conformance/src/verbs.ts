@@ -89,12 +89,12 @@ export async function checkEveryVerb(lab: Lab, sample: Sample): Promise<void> {
 }
 
 async function putAnnotation(lab: Lab, plural: string, name: string): Promise<void> {
-  const put = (object: ApiObject) => ({
+  const addAnnotation = (object: ApiObject) => ({
     ...object,
     metadata: { ...object.metadata, annotations: { ...object.metadata.annotations, put: 'yes' } },
   });
   const expectedObject = { metadata: { annotations: { put: 'yes' } } };
-  expect(await lab.replace(plural, name, put), expectedObject, 'the answer to PUT');
+  expect(await lab.replace(plural, name, addAnnotation), expectedObject, 'the answer to PUT');
   expect(await lab.read(plural, name), expectedObject, 'after PUT');
 }
 
@@ -111,8 +111,8 @@ export async function checkStatus(
   const metadata = annotations ? { metadata: { annotations: { 'lab-status': 'patched' } } } : {};
   const patched = await lab.patch(plural, name, { ...metadata, status }, subresource);
   expect(patched, { ...metadata, status }, 'PATCH of /status');
-  const put = (object: ApiObject) => ({ ...object, status: { ...(object.status as object), ...status } });
-  expect(await lab.replace(plural, name, put, subresource), { status }, 'PUT of /status');
+  const mergeStatus = (object: ApiObject) => ({ ...object, status: { ...(object.status as object), ...status } });
+  expect(await lab.replace(plural, name, mergeStatus, subresource), { status }, 'PUT of /status');
 }
 
 /** Checks that deletecollection with a label selector deletes only the matching objects. */

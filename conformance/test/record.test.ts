@@ -1,7 +1,7 @@
 import t from 'tap';
 import type { Outcome } from '../src/contract.js';
 import { absent, findMismatch, including } from '../src/match.js';
-import { countsByArea, parseRecord, recordJson, renderReport, regressions } from '../src/record.js';
+import { countsByArea, parseRecord, serializeRecord, renderReport, findRegressions } from '../src/record.js';
 import { mergeAttempts } from '../src/run.js';
 
 const makeOutcome = (title: string, state: Outcome['state'], note = ''): Outcome => ({
@@ -20,8 +20,8 @@ t.test('conformance results round-trip through record.json, and are rendered as 
     { ...makeOutcome('names', 'not run', 'needs cluster DNS'), area: 'network' },
   ];
   const markdown = renderReport(outcomes, 'v1.33.0');
-  t.strictSame(parseRecord(recordJson(outcomes)), outcomes);
-  t.strictSame(parseRecord(recordJson(outcomes).replaceAll('\n', '\r\n')), outcomes, 'with CRLF');
+  t.strictSame(parseRecord(serializeRecord(outcomes)), outcomes);
+  t.strictSame(parseRecord(serializeRecord(outcomes).replaceAll('\n', '\r\n')), outcomes, 'with CRLF');
   t.notMatch(markdown, 'pods \\| run', 'the Markdown report has no row for a check that passes');
   t.match(markdown, '| pods end | fails | status is "a\\|b" &lt;none> |');
   t.match(markdown, /\| apps \| 1 \| 0 \| 1 \| 0 \| 1 \|/);
@@ -31,15 +31,15 @@ t.test('conformance results round-trip through record.json, and are rendered as 
 t.test('a behaviour that passed before and fails now is a regression', async (t) => {
   const recordedOutcomes = [makeOutcome('a', 'passes'), makeOutcome('b', 'fails'), makeOutcome('c', 'passes')];
   const currentOutcomes = [makeOutcome('a', 'fails'), makeOutcome('b', 'fails'), makeOutcome('c', 'not run'), makeOutcome('d', 'fails')];
-  t.strictSame(regressions(recordedOutcomes, currentOutcomes), [makeOutcome('a', 'fails')]);
+  t.strictSame(findRegressions(recordedOutcomes, currentOutcomes), [makeOutcome('a', 'fails')]);
 });
 
 t.test('a check that passes only when it is repeated is recorded with its first failure', async (t) => {
   const failure = makeOutcome('a', 'fails', 'too slow');
-  const repeated = mergeAttempts(failure, makeOutcome('a', 'passes'));
-  t.strictSame(parseRecord(recordJson([repeated])), [makeOutcome('a', 'second try', 'too slow')]);
+  const retriedOutcome = mergeAttempts(failure, makeOutcome('a', 'passes'));
+  t.strictSame(parseRecord(serializeRecord([retriedOutcome])), [makeOutcome('a', 'second try', 'too slow')]);
   t.strictSame(mergeAttempts(failure, failure), failure);
-  t.strictSame(regressions([repeated], [failure]), [failure]);
+  t.strictSame(findRegressions([retriedOutcome], [failure]), [failure]);
 });
 
 t.test('the first difference from a pattern is reported', async (t) => {

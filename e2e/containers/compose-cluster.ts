@@ -24,7 +24,7 @@ export interface ComposeOptions {
   /** `current` is the plugin `docker compose`. */
   readonly version: 'current' | '1.29';
   /** KUBELAB_PORT_PREFIX. Default: none. */
-  readonly prefix?: string;
+  readonly portPrefix?: string;
   readonly env?: Readonly<Record<string, string>>;
 }
 
@@ -44,7 +44,7 @@ export interface ComposeCluster {
   /** The environment variables that make shell commands use this project. */
   readonly env: Readonly<Record<string, string>>;
   /** Maps a default port, such as 30080, to the port that this project publishes on 127.0.0.1. */
-  port(defaultPort: number): number;
+  publishedPort(defaultPort: number): number;
   /** Returns standard output, and rejects if Compose fails. */
   compose(command: string, ...args: readonly string[]): Promise<string>;
   /** Returns the id of a service's container. */
@@ -64,16 +64,16 @@ export interface ComposeCluster {
 export const docker = (...args: readonly string[]): Promise<string> => mustRun('docker', args);
 
 export async function createComposeCluster(options: ComposeOptions): Promise<ComposeCluster> {
-  const { project, checkout, version, prefix = '' } = options;
+  const { project, checkout, version, portPrefix = '' } = options;
   const scratch = mkdtempSync(join(tmpdir(), 'kubelab-compose-'));
-  const dataFolderName = prefix === '' ? '.kubelab' : `.kubelab-${prefix}`;
+  const dataFolderName = portPrefix === '' ? '.kubelab' : `.kubelab-${portPrefix}`;
   const dataFolder = join(checkout, dataFolderName);
   const subnetPrefix = options.env?.KUBELAB_NET ?? (await findFreeSubnet());
   const program = await locateCompose(version, scratch);
   const env = {
     COMPOSE_PROJECT_NAME: project,
     KUBELAB_NET: subnetPrefix,
-    ...(prefix === '' ? {} : { KUBELAB_PORT_PREFIX: prefix, KUBELAB_DATA: `./${dataFolderName}` }),
+    ...(portPrefix === '' ? {} : { KUBELAB_PORT_PREFIX: portPrefix, KUBELAB_DATA: `./${dataFolderName}` }),
     ...program.env,
     ...options.env,
   };
@@ -103,7 +103,7 @@ export async function createComposeCluster(options: ComposeOptions): Promise<Com
     network: `${project}_cluster`,
     subnetPrefix,
     env,
-    port: (defaultPort) => (prefix === '' ? defaultPort : Number(prefix) * 10_000 + (defaultPort % 10_000)),
+    publishedPort: (defaultPort) => (portPrefix === '' ? defaultPort : Number(portPrefix) * 10_000 + (defaultPort % 10_000)),
     compose,
     containerIdOf: async (service) => (await docker('ps', '--all', '--quiet', ...labelFiltersFor(service))).trim(),
     kubelab,
@@ -121,13 +121,13 @@ export async function createComposeCluster(options: ComposeOptions): Promise<Com
   };
 }
 
-interface Program {
+interface ComposeProgram {
   readonly env: Readonly<Record<string, string>>;
   readonly executable: IDockerComposeExecutableOptions;
 }
 
 /** Uses this machine's Compose if it has this version, and otherwise installs Compose from conda-forge. */
-async function locateCompose(version: ComposeOptions['version'], scratch: string): Promise<Program> {
+async function locateCompose(version: ComposeOptions['version'], scratch: string): Promise<ComposeProgram> {
   if (version === '1.29') {
     const standalone = await run('sh', ['-c', 'docker-compose version --short']);
     if (!standalone.stdout.startsWith('1.29')) {

@@ -26,7 +26,7 @@ import { untilEchoRuns } from './echo-and-verdict.js';
 import { failoverTests } from './failover.js';
 import { nodeTests } from './nodes.js';
 import { blockUpstreamDns, takeTourWithDashboard } from './offline-tour.js';
-import { reconfigureTests, replacesDamagedMember } from './reconfigure.js';
+import { reconfigureTests, replaceMemberTest } from './reconfigure.js';
 import { restartTests } from './restarts.js';
 import { serviceTests } from './services.js';
 import { windowsCheckout } from './windows-checkout.js';
@@ -78,7 +78,7 @@ t.test(
     cleanUps.push(up.stop);
     const hasPrintedLink = async () => {
       const { stdout, stderr } = up.output();
-      if (composeUp.prints.test(stdout)) return true;
+      if (composeUp.outputPattern.test(stdout)) return true;
       throw new Error(`${stdout.slice(-3_000)}\n${stderr.slice(-3_000)}`);
     };
     await until('the link is printed', hasPrintedLink, { timeoutMs: buildMsMax });
@@ -216,7 +216,7 @@ t.test('a second cluster of another size runs alongside the first, with docker-c
     project: 'kubelab-e2e-large',
     checkout: checkout.path,
     version: '1.29',
-    prefix: '2',
+    portPrefix: '2',
     env: { ...imageEnv, COMPOSE_FILE: 'large.yml', KUBELAB_AUDIT_POLICY: auditPolicy },
   });
   t.teardown(secondCluster.remove);
@@ -248,7 +248,7 @@ t.test('a second cluster of another size runs alongside the first, with docker-c
     await takeSteps(t, checkoutSteps, { cwd: checkout.path, env });
   });
 
-  await t.test(replacesDamagedMember.title, (t) => replacesDamagedMember.run(t, secondCluster));
+  await t.test(replaceMemberTest.title, (t) => replaceMemberTest.run(t, secondCluster));
 
   // A brief run skips the next test, because earlier tests already kill and restart a node on the first
   // cluster.

@@ -39,7 +39,7 @@ async function buildDockerFaults(
 ): Promise<DockerFault[]> {
   const services = victims.map(({ service }) => service);
   const composeAction = (command: string) => () => cluster.compose(command, ...services);
-  const pauseAll = () => Promise.all(services.map((service) => pause(cluster, service)));
+  const pauseAll = () => Promise.all(services.map((service) => pauseService(cluster, service)));
   const containerIds = await Promise.all(services.map(cluster.containerIdOf));
   // Use `docker start`, because `docker compose start` would first rerun the set-up container.
   const start = () => docker('start', ...containerIds);
@@ -92,7 +92,7 @@ export async function untilPausable(id: string): Promise<void> {
   await until('a health check runs', isPausable, { timeoutMs: waitTimeoutMs });
 }
 
-export async function pause(cluster: ComposeCluster, service: string): Promise<void> {
+export async function pauseService(cluster: ComposeCluster, service: string): Promise<void> {
   await untilPausable(await cluster.containerIdOf(service));
   await cluster.compose('pause', service);
 }
@@ -140,7 +140,7 @@ export function configMapWriter(cluster: ComposeCluster): (name: string) => Prom
 export function startLoad(cluster: ComposeCluster, prefix: string): { writes: Load; requests: Load } {
   return {
     writes: writeLoad(configMapWriter(cluster), prefix, loadPauseMs),
-    requests: startHttpLoad(`http://127.0.0.1:${cluster.port(30_080)}/`, loadPauseMs),
+    requests: startHttpLoad(`http://127.0.0.1:${cluster.publishedPort(30_080)}/`, loadPauseMs),
   };
 }
 

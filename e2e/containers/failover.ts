@@ -5,7 +5,7 @@ import { isBrief } from '../src/brief.js';
 import { listNames } from '../src/load.js';
 import { sleep, until } from '../src/run.js';
 import { type ClusterTest, docker, waitTimeoutMs } from './compose-cluster.js';
-import { configMapWriter, pause } from './docker-faults.js';
+import { configMapWriter, pauseService } from './docker-faults.js';
 
 const waitOptions = { timeoutMs: waitTimeoutMs };
 const writeEveryMs = 100;
@@ -14,7 +14,7 @@ const killCount = 20;
  * The README promises that pods of a killed node are replaced in 10 to 12 s. The limit is well below the 35 s
  * that it takes if a node merely stops responding.
  */
-const replacedMsMax = 20_000;
+const podReplacementMsMax = 20_000;
 
 const reportedOutageTest: ClusterTest = {
   title: 'the outage in the story of a paused leader is the one that a steady client sees',
@@ -33,7 +33,7 @@ const reportedOutageTest: ClusterTest = {
     t.teardown(() => clearInterval(writing));
     await until('writes succeed', async () => servedAtMs.length > 3, waitOptions);
     const sinceMs = Date.now();
-    await pause(cluster, leader);
+    await pauseService(cluster, leader);
     const successesBefore = servedAtMs.length;
     const haveWritesResumed = async () => servedAtMs.length > successesBefore + 20;
     const findIncident = async () => {
@@ -50,12 +50,12 @@ const reportedOutageTest: ClusterTest = {
       await cluster.compose('unpause', leader);
     }
     const observedOutageMs = Math.max(...servedAtMs.map((atMs, index) => atMs - (servedAtMs[index - 1] ?? atMs)));
-    const reportedEffect = () => findIncident().then((found) => found?.state !== 'ongoing' && found?.effect);
-    const { noWrites } = await until('the story has an effect', reportedEffect, waitOptions);
-    const reportedMs = Math.max(0, ...noWrites.map(({ fromMs, toMs = Date.now() }) => toMs - fromMs));
+    const readReportedEffect = () => findIncident().then((found) => found?.state !== 'ongoing' && found?.effect);
+    const { noWrites } = await until('the story has an effect', readReportedEffect, waitOptions);
+    const reportedOutageMs = Math.max(0, ...noWrites.map(({ fromMs, toMs = Date.now() }) => toMs - fromMs));
     t.ok(
-      Math.abs(reportedMs - observedOutageMs) <= Math.max(1_000, observedOutageMs / 10),
-      `told: ${Math.round(reportedMs)} ms, seen: ${observedOutageMs} ms`,
+      Math.abs(reportedOutageMs - observedOutageMs) <= Math.max(1_000, observedOutageMs / 10),
+      `told: ${Math.round(reportedOutageMs)} ms, seen: ${observedOutageMs} ms`,
     );
     await cluster.untilReady();
   },
@@ -80,7 +80,7 @@ const killedMachineTest: ClusterTest = {
       await sleep(9_000);
       await until('there is a new pod', async () => (await listNames(kubectl, ...podListArgs)).size > 1, waitOptions);
       const tookMs = Math.round(performance.now() - killedAtMs);
-      t.ok(tookMs < replacedMsMax, `kill ${killNumber}, of ${node}: ${tookMs} ms`);
+      t.ok(tookMs < podReplacementMsMax, `kill ${killNumber}, of ${node}: ${tookMs} ms`);
       await docker('start', containerId);
       await cluster.untilReady();
     }

@@ -100,7 +100,7 @@ const networkTest: ClusterTest = {
   },
 };
 
-const podFaults: ClusterTest = {
+const podFaultsTest: ClusterTest = {
   title: 'a partition and a delay affect pods on different nodes',
   run: async (t, cluster) => {
     await startPods(t, cluster, {
@@ -135,9 +135,9 @@ const imagesTest: ClusterTest = {
     t.teardown(() => rmSync(layoutFolder, { recursive: true }));
     writeLayout(layoutFolder, { 'greeter:1': greeterImage });
     t.equal(await cluster.kubelab('image', 'load', layoutFolder), 'Loaded image: greeter:1\n');
-    const piped = ['-c', 'tar -cC "$1" . | ./kubelab image load - --name greeter:2', 'sh', layoutFolder];
+    const pipelineArgs = ['-c', 'tar -cC "$1" . | ./kubelab image load - --name greeter:2', 'sh', layoutFolder];
     const shellOptions = { cwd: cluster.checkout, env: cluster.env };
-    t.equal(await mustRun('sh', piped, shellOptions), 'Loaded image: greeter:2\n');
+    t.equal(await mustRun('sh', pipelineArgs, shellOptions), 'Loaded image: greeter:2\n');
     const greeterSpec = (nodeName: string, image: string) => ({
       nodeName,
       containers: [{ name: 'main', image, imagePullPolicy: 'Never' }],
@@ -155,7 +155,7 @@ const imagesTest: ClusterTest = {
   },
 };
 
-const registryConfig: ClusterTest = {
+const registryConfigTest: ClusterTest = {
   title: "certs.d is the user's folder, and errors name it as the user does",
   run: async (t, cluster) => {
     const folder = join(cluster.dataFolder, 'certs.d');
@@ -187,14 +187,14 @@ const nodeFailureTest: ClusterTest = {
       await until('it answers', () => fetchFromPod(cluster, 'witness', url), waitOptions);
       await cluster.untilReady();
     };
-    const processesOf = async (service: string) =>
+    const listProcesses = async (service: string) =>
       docker('top', await cluster.containerIdOf(service), '-eo', 'pid,args');
-    const pidsOfPods = async () => (await processesOf('node-2')).match(/^\d+(?=.*server\.mjs)/gm);
-    const pidsBefore = await pidsOfPods();
+    const listPodPids = async () => (await listProcesses('node-2')).match(/^\d+(?=.*server\.mjs)/gm);
+    const pidsBefore = await listPodPids();
     t.ok(pidsBefore);
     await cluster.kubelab('kill', 'node-2');
     await untilRecovered(0);
-    t.strictSame(await pidsOfPods(), pidsBefore, 'the same processes run after the kubelet was killed');
+    t.strictSame(await listPodPids(), pidsBefore, 'the same processes run after the kubelet was killed');
 
     await cluster.compose('restart', 'node-2');
     await untilRecovered(1);
@@ -203,7 +203,7 @@ const nodeFailureTest: ClusterTest = {
     for (const service of ['node-2', 'kube-proxy-2'])
       await until(
         `${service} has ended`,
-        async () => !(await processesOf(service)).match(/\bnode /),
+        async () => !(await listProcesses(service)).match(/\bnode /),
         waitOptions,
       );
     await cluster.compose('start', 'machine-2');
@@ -215,9 +215,9 @@ const nodeFailureTest: ClusterTest = {
 export const nodeTests: readonly ClusterTest[] = [
   isolationTest,
   limitsTest,
-  podFaults,
+  podFaultsTest,
   networkTest,
   imagesTest,
-  registryConfig,
+  registryConfigTest,
   nodeFailureTest,
 ];

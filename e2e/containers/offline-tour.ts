@@ -41,10 +41,10 @@ export async function takeTourWithDashboard(
   shell: RunOptions,
 ): Promise<void> {
   const afterKillsIndex = dockerTour.findLastIndex(({ command }) => command.startsWith('docker compose kill')) + 1;
-  const restart = dockerTour.findLastIndex(({ command }) => command.startsWith('docker compose start'));
+  const restartIndex = dockerTour.findLastIndex(({ command }) => command.startsWith('docker compose start'));
   await takeSteps(t, dockerTour.slice(0, afterKillsIndex), shell);
   const lookupDelay = sleep(afterKillsMs);
-  await takeSteps(t, dockerTour.slice(afterKillsIndex, restart), shell);
+  await takeSteps(t, dockerTour.slice(afterKillsIndex, restartIndex), shell);
   const { page, close } = await openDashboard(cluster);
   await lookupDelay;
   const client = startHttpLoad('http://127.0.0.1:30081/', 500);
@@ -62,5 +62,5 @@ export async function takeTourWithDashboard(
   } finally {
     await Promise.all([client.stop(), close()]);
   }
-  await takeSteps(t, dockerTour.slice(restart), shell);
+  await takeSteps(t, dockerTour.slice(restartIndex), shell);
 }

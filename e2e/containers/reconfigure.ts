@@ -8,9 +8,9 @@ import { type ClusterTest, type ComposeCluster, docker, waitTimeoutMs } from './
 import { startLoad } from './docker-faults.js';
 import { untilClean, untilEchoRuns } from './echo-and-verdict.js';
 
-/** Runs `./kubelab`, and checks that it succeeds and prints `result`. */
-async function expectChange(t: Test, cluster: ComposeCluster, command: string, result: string): Promise<void> {
-  t.match(await cluster.wrapper(command.split(' ')), { code: 0, stdout: `${result}\n` }, command);
+/** Runs `./kubelab`, and checks that it succeeds and prints `expectedLine`. */
+async function expectChange(t: Test, cluster: ComposeCluster, command: string, expectedLine: string): Promise<void> {
+  t.match(await cluster.wrapper(command.split(' ')), { code: 0, stdout: `${expectedLine}\n` }, command);
 }
 
 /** Returns the times at which the containers of components have started, by their names. */
@@ -128,7 +128,7 @@ const restoreTest: ClusterTest = {
 export const reconfigureTests: readonly ClusterTest[] = [resizeTest, restoreTest];
 
 /** This test needs a cluster whose COMPOSE_FILE is set in the shell. */
-export const replacesDamagedMember: ClusterTest = {
+export const replaceMemberTest: ClusterTest = {
   title: 'a member that cannot start is replaced',
   run: async (t, cluster) => {
     await cluster.compose('kill', 'etcd-raft-1');

@@ -8,19 +8,19 @@ import { mustRun, until } from '../src/run.js';
 import { type ClusterTest, type ComposeCluster, waitTimeoutMs } from './compose-cluster.js';
 import { untilEchoRuns } from './echo-and-verdict.js';
 
-const recreate = 'docker compose up -d --force-recreate';
+const recreateCommand = 'docker compose up -d --force-recreate';
 
 const shell = ({ checkout, env }: ComposeCluster, command: string): Promise<string> =>
   mustRun('sh', ['-c', command], { cwd: checkout, env, timeoutMs: 2 * waitTimeoutMs });
 
 async function untilRecovered(cluster: ComposeCluster): Promise<void> {
   await cluster.untilReady();
-  const responds = async () => (await curl(`http://127.0.0.1:${cluster.port(30_080)}/`)).code === 200;
+  const responds = async () => (await curl(`http://127.0.0.1:${cluster.publishedPort(30_080)}/`)).code === 200;
   await until('the NodePort responds', responds, { timeoutMs: waitTimeoutMs });
   await untilEchoRuns(cluster);
 }
 
-const recoversAfter = (command: string): ClusterTest => ({
+const recoveryTest = (command: string): ClusterTest => ({
   title: `the cluster recovers after: ${command}`,
   run: async (t, cluster) => {
     await shell(cluster, command);
@@ -59,19 +59,19 @@ function perServiceTests(): ClusterTest[] {
       `docker compose restart ${service}`,
       `docker compose rm -sf ${service} && docker compose up -d`,
     ]),
-    ...services.map((service) => `${recreate} --no-deps ${service}`),
+    ...services.map((service) => `${recreateCommand} --no-deps ${service}`),
     // Without --no-deps, Compose also starts the dependencies: set-up and, for a node, its machine container.
-    ...['etcd-raft-0', 'node-1'].map((service) => `${recreate} ${service}`),
+    ...['etcd-raft-0', 'node-1'].map((service) => `${recreateCommand} ${service}`),
   ];
   return [
-    ...commands.map(recoversAfter),
-    repairHintTest(`docker compose rm -sf dns-0 && ${recreate} --no-deps machine-1 machine-2`),
+    ...commands.map(recoveryTest),
+    repairHintTest(`docker compose rm -sf dns-0 && ${recreateCommand} --no-deps machine-1 machine-2`),
   ];
 }
 
 /** These tests need examples/echo.yaml. */
 export const restartTests: readonly ClusterTest[] = [
-  recoversAfter('docker compose restart'),
-  repairHintTest(`${recreate} machine-2`),
+  recoveryTest('docker compose restart'),
+  repairHintTest(`${recreateCommand} machine-2`),
   ...(isBrief ? [] : perServiceTests()),
 ];

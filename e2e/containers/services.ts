@@ -12,11 +12,11 @@ const [echoPort, localPort, ingressPort, secureIngressPort] = [30_080, 30_081, 3
  * A paused or disconnected node stays Ready for 40 s, so a recovery within this limit shows that the load
  * balancer's health checks work.
  */
-const recoveryMs = 15_000;
+const recoveryMsMax = 15_000;
 
 /** Returns the status of a request on a new connection, or the code of its error. */
 function sendRequest(cluster: ComposeCluster, defaultPort: number): Promise<number | string> {
-  const options = { host: '127.0.0.1', port: cluster.port(defaultPort), agent: false, timeout: 1_000 };
+  const options = { host: '127.0.0.1', port: cluster.publishedPort(defaultPort), agent: false, timeout: 1_000 };
   return new Promise((resolve) => {
     const request =
       defaultPort === secureIngressPort ? getSecure({ ...options, rejectUnauthorized: false }) : get(options);
@@ -103,10 +103,10 @@ export const serviceTests: readonly ClusterTest[] = [
       t.match(await sendRequest(cluster, 30_099), /^ECONN/, 'a port without a Service fails at once');
       const urls = await cluster.kubelab('services', '-n', namespace);
       for (const port of [echoPort, localPort, ingressPort])
-        t.match(urls, `http://127.0.0.1:${cluster.port(port)}`);
+        t.match(urls, `http://127.0.0.1:${cluster.publishedPort(port)}`);
       t.match(urls, /far +NodePort +80\/TCP +<none>/);
       const describeOutput = await kubectl(cluster, 'describe', 'service', 'local', 'far');
-      t.match(describeOutput, `80/TCP=127.0.0.1:${cluster.port(localPort)}`);
+      t.match(describeOutput, `80/TCP=127.0.0.1:${cluster.publishedPort(localPort)}`);
       t.match(describeOutput, 'its NodePort 32000 is not published');
     },
   },
@@ -117,7 +117,7 @@ export const serviceTests: readonly ClusterTest[] = [
         const container = await cluster.containerIdOf(service);
         await docker('pause', container);
         try {
-          t.pass(`after ${await untilServed(cluster, `without ${service}`, recoveryMs)} ms`);
+          t.pass(`after ${await untilServed(cluster, `without ${service}`, recoveryMsMax)} ms`);
         } finally {
           await docker('unpause', container);
         }
@@ -131,7 +131,7 @@ export const serviceTests: readonly ClusterTest[] = [
       const container = await cluster.containerIdOf(`machine-${nodeNumber}`);
       await docker('network', 'disconnect', cluster.network, container);
       try {
-        t.pass(`after ${await untilServed(cluster, `without machine-${nodeNumber}`, recoveryMs)} ms`);
+        t.pass(`after ${await untilServed(cluster, `without machine-${nodeNumber}`, recoveryMsMax)} ms`);
       } finally {
         await docker('network', 'connect', `--ip=${cluster.subnetPrefix}.${100 + nodeNumber}`, cluster.network, container);
         await cluster.untilReady();
@@ -149,7 +149,7 @@ export const serviceTests: readonly ClusterTest[] = [
       const machine = `machine-${await findIngressNode(cluster)}`;
       await cluster.compose('kill', machine);
       try {
-        t.pass(`after ${await untilServed(cluster, `without ${machine}`, recoveryMs)} ms`);
+        t.pass(`after ${await untilServed(cluster, `without ${machine}`, recoveryMsMax)} ms`);
       } finally {
         await cluster.compose('start', machine);
         await cluster.untilReady();

@@ -2,7 +2,7 @@ import http from 'node:http';
 import https from 'node:https';
 import type { ComposeCluster } from '../containers/compose-cluster.js';
 import { readCredentials } from '../src/direct.js';
-import { type HttpResponse, responseTo } from '../src/http.js';
+import { type HttpResponse, readResponse } from '../src/http.js';
 import type { ClientRecord } from '../src/incident-judge.js';
 
 const periodMs = 200;
@@ -29,11 +29,11 @@ export function startClients(cluster: ComposeCluster): Client[] {
       headers,
       signal: AbortSignal.timeout(timeoutMs),
     });
-    return responseTo(request.end(JSON.stringify(body)), url);
+    return readResponse(request.end(JSON.stringify(body)), url);
   };
   const requestEcho = (agent: http.Agent) => {
-    const url = `http://127.0.0.1:${cluster.port(30_080)}/`;
-    return responseTo(http.get(url, { agent, signal: AbortSignal.timeout(timeoutMs) }), url);
+    const url = `http://127.0.0.1:${cluster.publishedPort(30_080)}/`;
+    return readResponse(http.get(url, { agent, signal: AbortSignal.timeout(timeoutMs) }), url);
   };
   return (['new', 'kept-alive'] as const).flatMap((connections) => {
     const keepAlive = connections === 'kept-alive';
@@ -53,16 +53,16 @@ function startClient(
   send: (agent: http.Agent) => Promise<HttpResponse>,
 ): Client {
   const successesMs: number[] = [];
-  let pending = 0;
+  let pendingCount = 0;
   const timer = setInterval(async () => {
-    if (pending > 0 && kind.connections === 'kept-alive') return;
-    pending += 1;
+    if (pendingCount > 0 && kind.connections === 'kept-alive') return;
+    pendingCount += 1;
     const isServed = await send(agent).then(
       ({ code }) => code < 300,
       () => false,
     );
     if (isServed) successesMs.push(Date.now());
-    pending -= 1;
+    pendingCount -= 1;
   }, periodMs);
   const stop = () => {
     clearInterval(timer);

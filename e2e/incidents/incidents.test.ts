@@ -31,7 +31,7 @@ const cluster = await createComposeCluster({
   project: 'kubelab-incidents',
   checkout: root,
   version: 'current',
-  prefix: '4',
+  portPrefix: '4',
 });
 t.teardown(cluster.remove);
 
@@ -98,8 +98,8 @@ async function untilServed(clients: readonly Client[]): Promise<void> {
 
 async function fetchIncidentsSince(sinceMs: number): Promise<Incident[]> {
   const allIncidents: IncidentSummary[] = JSON.parse(await cluster.kubelab('incidents', '-o', 'json'));
-  const recent = allIncidents.filter(({ lastMs }) => lastMs >= sinceMs);
+  const recentIncidents = allIncidents.filter(({ lastMs }) => lastMs >= sinceMs);
   return Promise.all(
-    recent.map(async ({ id }) => JSON.parse(await cluster.kubelab('incidents', `${id}`, '-o', 'json'))),
+    recentIncidents.map(async ({ id }) => JSON.parse(await cluster.kubelab('incidents', `${id}`, '-o', 'json'))),
   );
 }

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { ensureCached, fetchFromCondaForge } from './foreign-clients.js';
 import { writeLayout } from './machine-images.js';
 
-const programOf = async (name: string, version: string) =>
+const fetchProgram = async (name: string, version: string) =>
   realpathSync(join(await fetchFromCondaForge(`${name}=${version}`), 'bin', name));
 
 /**
@@ -12,8 +12,8 @@ const programOf = async (name: string, version: string) =>
  */
 export function buildAddonImages(): Promise<string> {
   return ensureCached('addon-images-3.5.0-3.7.1', async (folder) => {
-    const prometheus = await programOf('prometheus', '2.34.0');
-    const traefik = await programOf('traefik', '3.7.1');
+    const prometheus = await fetchProgram('prometheus', '2.34.0');
+    const traefik = await fetchProgram('traefik', '3.7.1');
     writeLayout(folder, {
       // conda-forge has no newer Prometheus, so 2.34 stands in for the pinned version.
       'docker.io/prom/prometheus:v3.5.0': {

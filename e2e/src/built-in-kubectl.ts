@@ -9,10 +9,10 @@ const world = createRealWorld({ host: 'test' });
 export function serverOf(kubeconfig: string): Server {
   const text = readFileSync(kubeconfig, 'utf8');
   const readField = (name: string) => new RegExp(`${name}"?: "?([^"\\s]+)`).exec(text)?.[1] ?? '';
-  const pem = (name: string) => Buffer.from(readField(`${name}-data`), 'base64').toString();
+  const readPem = (name: string) => Buffer.from(readField(`${name}-data`), 'base64').toString();
   return {
     url: readField('server'),
-    tls: { caPem: pem('authority'), certPem: pem('certificate'), keyPem: pem('key') },
+    tls: { caPem: readPem('authority'), certPem: readPem('certificate'), keyPem: readPem('key') },
   };
 }
 
@@ -43,14 +43,14 @@ export function startBuiltInKubectl(
     stderr: new PassThrough().on('data', warn),
   };
   const abortController = new AbortController();
-  const reach = (url = server.url) => {
+  const connectionTo = (url = server.url) => {
     const { transport, ...link } = createHttpsLink({ ...server, url }, stdio);
     const stream: typeof transport.stream = (request) =>
       transport.stream({ signal: abortController.signal, ...request });
     return { ...link, transport: { ...transport, stream }, inputIsTerminal };
   };
   const context = {
-    reach,
+    connectionTo,
     version: '1.2.3',
     command: './kubelab',
     terminal: {

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { root } from './cluster.js';
 import type { GuideShell } from './guide-shell.js';
 import { until } from './run.js';
-import { describeMismatch, parseTranscript, printedLines, type Step } from './transcript.js';
+import { describeMismatch, parseTranscript, toTranscriptLines, type Step } from './transcript.js';
 
 const retryMsMax = 90_000;
 /** The guide tells readers to repeat read-only commands until the output appears. */
@@ -24,7 +24,7 @@ export async function runGuideStep(shell: GuideShell, step: Step, command = step
   const expectedCode = step.expectedLines.some((line) => errorLinePattern.test(line)) ? 1 : 0;
   const attempt = async () => {
     const { output, code } = await shell.type(command);
-    const difference = describeMismatch(step.expectedLines, printedLines(output, 0), '');
+    const difference = describeMismatch(step.expectedLines, toTranscriptLines(output, 0), '');
     if (difference === undefined && code === expectedCode) return true;
     throw new Error(`'${command}' ended with ${code}; ${difference ?? 'its output is right'}:\n${output}`);
   };

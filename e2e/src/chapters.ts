@@ -41,20 +41,20 @@ export async function runChapterInTab(t: Test, runLine: RunLine, file: string): 
     );
     for (const { line, comment } of commands.map(splitComment)) {
       await runLine('sleep 1');
-      const printed = await runLine(line);
-      const output = printed.output.split('\n', visibleLines).join('\n');
-      t.ok(hasExpectedResult(comment, { code: printed.code, output }), line, printed);
+      const result = await runLine(line);
+      const output = result.output.split('\n', visibleLines).join('\n');
+      t.ok(hasExpectedResult(comment, { code: result.code, output }), line, result);
     }
   }
 }
 
 async function runChapterOnMachine(t: Test, runLine: RunLine, file: string): Promise<void> {
   for (const { line, comment } of readPageCommands(file, ['sh', 'bash']).flat().map(splitComment)) {
-    let printed = await runLine(line);
+    let result = await runLine(line);
     const attempts = readOnlyCommand.test(line) ? attemptsMax : 1;
-    for (let attempt = 1; attempt < attempts && !hasExpectedResult(comment, printed); attempt += 1)
-      printed = await runLine(`sleep 1; ${line}`);
-    if (!t.ok(hasExpectedResult(comment, printed), line, printed)) return;
+    for (let attempt = 1; attempt < attempts && !hasExpectedResult(comment, result); attempt += 1)
+      result = await runLine(`sleep 1; ${line}`);
+    if (!t.ok(hasExpectedResult(comment, result), line, result)) return;
   }
 }
 

@@ -142,8 +142,8 @@ export class ClusterUnderTest {
   }
 
   async #connect(address: string): Promise<WireClient> {
-    const pki = (file: string) => join(this.#cluster.dataDirectory, 'pki', file);
-    const files = { caFile: pki('ca.crt'), certFile: pki('admin.crt'), keyFile: pki('admin.key') };
+    const pkiPath = (file: string) => join(this.#cluster.dataDirectory, 'pki', file);
+    const files = { caFile: pkiPath('ca.crt'), certFile: pkiPath('admin.crt'), keyFile: pkiPath('admin.key') };
     const tls = await loadTls(this.#world, files);
     const [host = '', port] = address.split(':');
     const world = this.#world;

@@ -18,7 +18,7 @@ const portReleaseMs = 30_000;
 const unresponsiveRetries = 5;
 /** How long `withRole` waits, because no component has the role during a leader election. */
 const electionMsMax = 30_000;
-const portTaken = /port \d+ on 127\.0\.0\.1, which .* needs, is in use/;
+const portInUsePattern = /port \d+ on 127\.0\.0\.1, which .* needs, is in use/;
 
 export interface ComponentState {
   readonly name: string;
@@ -121,9 +121,9 @@ export function testCluster(options: TestClusterOptions): TestCluster {
   const components = async (retries = unresponsiveRetries): Promise<ComponentState[]> => {
     // If the cluster is not ready, the command exits with 1, but still prints the state.
     const { stdout } = await kubelabResult('status', '-o', 'json');
-    const parsed: { components: ComponentState[] } = JSON.parse(stdout);
-    const hasUnresponsive = parsed.components.some(({ state }) => state === 'unresponsive');
-    return hasUnresponsive && retries > 0 ? components(retries - 1) : parsed.components;
+    const status: { components: ComponentState[] } = JSON.parse(stdout);
+    const hasUnresponsive = status.components.some(({ state }) => state === 'unresponsive');
+    return hasUnresponsive && retries > 0 ? components(retries - 1) : status.components;
   };
   const findComponent = async (description: string, matches: (component: ComponentState) => boolean) => {
     const found = (await components()).find(matches);
@@ -167,7 +167,7 @@ export function testCluster(options: TestClusterOptions): TestCluster {
       await untilSubnetIsFree(options.port);
       const deadlineMs = performance.now() + portReleaseMs;
       let result = await start();
-      while (result.code !== 0 && portTaken.test(result.stderr) && performance.now() < deadlineMs) {
+      while (result.code !== 0 && portInUsePattern.test(result.stderr) && performance.now() < deadlineMs) {
         await sleep(500);
         result = await start();
       }

@@ -61,7 +61,7 @@ export class Refusal extends Error {
 }
 
 /** Longer than the apiserver's own limit of one minute, so that its response arrives first. */
-const requestLimitMs = 70_000;
+const requestTimeoutMs = 70_000;
 const connectionsMax = 64;
 /**
  * The client closes idle connections before the apiserver does (after a minute), because a request would fail
@@ -169,7 +169,7 @@ export class Connection {
     };
     const secure = url.protocol === 'https:';
     return new Promise((resolve, reject) => {
-      const options = { method, headers, timeout: requestLimitMs, ...(secure ? { agent } : {}) };
+      const options = { method, headers, timeout: requestTimeoutMs, ...(secure ? { agent } : {}) };
       const sent = (secure ? request : requestPlain)(url, options, resolve);
       sent.on('timeout', () => sent.destroy(new Error(`no answer to ${method} ${path}`)));
       sent.on('error', reject);

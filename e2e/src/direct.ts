@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { type RequestOptions, request } from 'node:https';
 import type { HttpResponse } from './http.js';
-import { responseTo } from './http.js';
+import { readResponse } from './http.js';
 
 export interface Credentials {
   readonly server: string;
@@ -14,12 +14,12 @@ export interface Credentials {
 export function readCredentials(kubeconfigPath: string): Credentials {
   const text = readFileSync(kubeconfigPath, 'utf8');
   const readField = (name: string) => new RegExp(`^\\s*${name}: (.*)$`, 'm').exec(text)?.[1] ?? '';
-  const pem = (name: string) => Buffer.from(readField(name), 'base64').toString();
+  const readPem = (name: string) => Buffer.from(readField(name), 'base64').toString();
   return {
     server: readField('server'),
-    ca: pem('certificate-authority-data'),
-    cert: pem('client-certificate-data'),
-    key: pem('client-key-data'),
+    ca: readPem('certificate-authority-data'),
+    cert: readPem('client-certificate-data'),
+    key: readPem('client-key-data'),
   };
 }
 
@@ -35,5 +35,5 @@ export function sendRequest(
   const { json, ...requestOptions } = options;
   const headers = { 'content-type': 'application/json' };
   const clientRequest = request(url, { ca, cert, key, agent: false, timeout: 5_000, headers, ...requestOptions });
-  return responseTo(clientRequest.end(json === undefined ? undefined : JSON.stringify(json)), url);
+  return readResponse(clientRequest.end(json === undefined ? undefined : JSON.stringify(json)), url);
 }

@@ -20,7 +20,7 @@ export function writeClusterIpEcho(directory: string): string {
 export const waitTimeoutMs = 60_000;
 
 /** Returns the app's pods that are ready and not being deleted. */
-export async function readyPods(
+export async function listReadyPods(
   kubectl: Kubectl,
   app = 'echo',
 ): Promise<{ name: string; node: string; ip: string; uid: string }[]> {
@@ -44,7 +44,7 @@ export async function untilPods(kubectl: Kubectl, count: number) {
   return until(
     `${count} pods are ready`,
     async () => {
-      const pods = await readyPods(kubectl);
+      const pods = await listReadyPods(kubectl);
       return pods.length === count && pods;
     },
     { timeoutMs: waitTimeoutMs },

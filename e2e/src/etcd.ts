@@ -164,7 +164,7 @@ export function startEtcd(
 ): Promise<StoreProcess> {
   const { name, dataDirectory, ports, pki, flags = [] } = options;
   const clientUrl = `${pki === undefined ? 'http' : 'https'}://127.0.0.1:${ports.client}`;
-  const peer = etcdPeerUrl(options);
+  const peerUrl = etcdPeerUrl(options);
   const tls =
     pki === undefined
       ? []
@@ -188,11 +188,11 @@ export function startEtcd(
     '--advertise-client-urls',
     clientUrl,
     '--listen-peer-urls',
-    peer,
+    peerUrl,
     '--initial-advertise-peer-urls',
-    peer,
+    peerUrl,
     '--initial-cluster',
-    `${name}=${peer}`,
+    `${name}=${peerUrl}`,
     ...tls,
     ...flags,
   ];
@@ -252,14 +252,14 @@ async function killAndWait(child: ChildProcess): Promise<void> {
 
 /** Finds free ports. Another process could still take them before the caller does. */
 export async function findFreePorts(): Promise<{ readonly peer: number; readonly client: number }> {
-  const [peer, clientServer] = [createServer(), createServer()];
-  const portOf = async (server: typeof peer) => {
+  const [peerServer, clientServer] = [createServer(), createServer()];
+  const listenOnFreePort = async (server: typeof peerServer) => {
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     const address = server.address();
     if (address === null || typeof address === 'string') throw new Error('no free port');
     return address.port;
   };
-  const ports = { peer: await portOf(peer), client: await portOf(clientServer) };
-  await Promise.all([peer, clientServer].map((server) => new Promise((resolve) => server.close(resolve))));
+  const ports = { peer: await listenOnFreePort(peerServer), client: await listenOnFreePort(clientServer) };
+  await Promise.all([peerServer, clientServer].map((server) => new Promise((resolve) => server.close(resolve))));
   return ports;
 }

@@ -36,16 +36,16 @@ export async function openInFirefox(url: string): Promise<{ close(): Promise<voi
     'extensions.update.enabled': false,
     'ui.prefersReducedMotion': 1,
   };
-  const profile = await mkdtemp(join(tmpdir(), 'kubelab-firefox-'));
+  const profileFolder = await mkdtemp(join(tmpdir(), 'kubelab-firefox-'));
   const preferenceLines = Object.entries(preferences).map(
     ([name, value]) => `user_pref("${name}", ${JSON.stringify(value)});\n`,
   );
-  await writeFile(join(profile, 'user.js'), preferenceLines.join(''));
+  await writeFile(join(profileFolder, 'user.js'), preferenceLines.join(''));
   const firefox = spawn(
     process.env.KUBELAB_FIREFOX ?? 'firefox-esr',
-    ['--headless', '--no-remote', '--profile', profile, url],
+    ['--headless', '--no-remote', '--profile', profileFolder, url],
     {
-      env: { PATH: process.env.PATH, HOME: profile, MOZ_CRASHREPORTER_DISABLE: '1' },
+      env: { PATH: process.env.PATH, HOME: profileFolder, MOZ_CRASHREPORTER_DISABLE: '1' },
       stdio: 'ignore',
     },
   );
@@ -55,7 +55,7 @@ export async function openInFirefox(url: string): Promise<{ close(): Promise<voi
     close: async () => {
       firefox.kill('SIGKILL');
       await exited;
-      await rm(profile, { recursive: true, force: true, maxRetries: 10 });
+      await rm(profileFolder, { recursive: true, force: true, maxRetries: 10 });
     },
   };
 }

@@ -71,7 +71,7 @@ export async function fetchFromCondaForge(name: string): Promise<string> {
 }
 
 /** Returns the path of a Python that has Kubernetes' official client. */
-export async function pythonWithKubernetes(): Promise<string> {
+export async function requirePythonClient(): Promise<string> {
   const python = '/usr/bin/python3';
   const { code } = await run(python, ['-c', 'import kubernetes']);
   if (code !== 0) throw new Error("Kubernetes' Python client is missing: apt-get install python3-kubernetes");

@@ -11,14 +11,14 @@ export interface HttpResponse {
  * choose another pod for each request.
  */
 export function curl(url: string, timeoutMs = 2_000): Promise<HttpResponse> {
-  return responseTo(
+  return readResponse(
     request(url, { agent: false, timeout: timeoutMs }).end(),
     `${url} within ${timeoutMs} ms`,
   );
 }
 
 /** Reads the whole response. `source` names the server in the timeout error. */
-export function responseTo(clientRequest: ClientRequest, source: string): Promise<HttpResponse> {
+export function readResponse(clientRequest: ClientRequest, source: string): Promise<HttpResponse> {
   return new Promise((resolve, reject) => {
     clientRequest.on('response', (response) => {
       const chunks: Buffer[] = [];
@@ -34,12 +34,12 @@ export function responseTo(clientRequest: ClientRequest, source: string): Promis
 }
 
 /** Sends `count` requests to kubelab/echo and returns the names of the pods that responded. */
-export async function podsBehind(url: string, count: number): Promise<Set<string>> {
+export async function findRespondingPods(url: string, count: number): Promise<Set<string>> {
   const podNames = new Set<string>();
   for (let index = 0; index < count; index += 1) {
     const { body } = await curl(url);
-    const parsed: unknown = JSON.parse(body);
-    podNames.add(String(typeof parsed === 'object' && parsed !== null ? propertiesOf(parsed).pod : body));
+    const reply: unknown = JSON.parse(body);
+    podNames.add(String(typeof reply === 'object' && reply !== null ? propertiesOf(reply).pod : body));
   }
   return podNames;
 }

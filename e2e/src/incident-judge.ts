@@ -100,9 +100,9 @@ export function compareWithClient(
   // fail.
   if (client.connections === 'new' && falseOutageMs > toleranceMs)
     problems.push(`${falseOutageMs} ms are reported as down while the client was served`);
-  const reported = `${outageMsByState.down + outageMsByState.partial + falseOutageMs} ms down, ${outageMsByState['not-observed']} ms not observed`;
+  const reportedText = `${outageMsByState.down + outageMsByState.partial + falseOutageMs} ms down, ${outageMsByState['not-observed']} ms not observed`;
   return {
-    summary: `${client.target}, ${client.connections}: outage of ${outageMs} ms; reported ${reported}`,
+    summary: `${client.target}, ${client.connections}: outage of ${outageMs} ms; reported ${reportedText}`,
     problems,
   };
 }

@@ -42,10 +42,10 @@ export function findKubectls(): string[] {
  */
 function findKubectlsIn(folder: string): string[] {
   if (!isAbsolute(folder) || !isExecutable(folder)) return [];
-  const plain = join(folder, 'kubectl');
-  const installFolder = isExecutable(plain) ? dirname(realpathSync(plain)) : folder;
+  const plainPath = join(folder, 'kubectl');
+  const installFolder = isExecutable(plainPath) ? dirname(realpathSync(plainPath)) : folder;
   const versioned = readdirSync(installFolder).filter((name) => versionedName.test(name));
-  return (versioned.length > 0 ? versioned.map((name) => join(installFolder, name)) : [plain]).filter(isExecutable);
+  return (versioned.length > 0 ? versioned.map((name) => join(installFolder, name)) : [plainPath]).filter(isExecutable);
 }
 
 /** Returns the path of the newest stock kubectl, or of kubelab's built-in kubectl if none is installed. */

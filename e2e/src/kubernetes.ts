@@ -68,10 +68,10 @@ export async function startRealControlPlane(
   const apiserverPath = await findKubernetesBinary('kube-apiserver');
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-kubernetes-'));
   const pathTo = (name: string) => join(directory, name);
-  const ports = await findFreePorts();
+  const etcdPorts = await findFreePorts();
   // etcd before 3.4.31 must send periodic progress notifications, or the apiserver's idle watches time out.
-  const progress = '--experimental-watch-progress-notify-interval=1s';
-  const etcd = await startEtcd({ name: 'etcd', dataDirectory: pathTo('etcd'), ports, flags: [progress] });
+  const progressFlag = '--experimental-watch-progress-notify-interval=1s';
+  const etcd = await startEtcd({ name: 'etcd', dataDirectory: pathTo('etcd'), ports: etcdPorts, flags: [progressFlag] });
   const { client: port } = await findFreePorts();
   const client = await writeCredentials(directory, `https://127.0.0.1:${port}`, hosts);
   const { run, killAll } = createProcessRunner(directory);
@@ -82,7 +82,7 @@ export async function startRealControlPlane(
     rmSync(directory, { recursive: true, force: true });
   };
   const readApiserverLog = run('kube-apiserver', apiserverPath, [
-    `--etcd-servers=http://127.0.0.1:${ports.client}`,
+    `--etcd-servers=http://127.0.0.1:${etcdPorts.client}`,
     '--bind-address=127.0.0.1',
     '--advertise-address=127.0.0.1',
     `--secure-port=${port}`,
@@ -122,9 +122,9 @@ export async function startRealControlPlane(
     ]);
   };
   const interrupt = async () => {
-    const programs = await killAll();
+    const killedPrograms = await killAll();
     return async () => {
-      for (const program of programs) {
+      for (const program of killedPrograms) {
         run(...program);
         await until('kube-apiserver is ready', isReady, { timeoutMs: 120_000 });
       }

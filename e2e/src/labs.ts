@@ -59,7 +59,7 @@ export const outageLabs = [
 const attemptsMax = 15;
 
 /** The output of `kubelab scenario run --step` ends like this while it waits. */
-export const prompt = /press Enter.*\n$/i;
+export const promptPattern = /press Enter.*\n$/i;
 
 /** `kubelab scenario run LAB --step` in a terminal. */
 export interface SteppedLab {

@@ -3,7 +3,7 @@ import { mustRun } from './run.js';
 
 const tableName = 'ip kubelab-e2e-leaks';
 const sink = 'kubelab-leaks';
-const ranges = [containerRanges.clusterCidr, containerRanges.serviceCidr, containerRanges.loadBalancerCidr];
+const clusterRanges = [containerRanges.clusterCidr, containerRanges.serviceCidr, containerRanges.loadBalancerCidr];
 const flowsMax = 100;
 
 /**
@@ -11,7 +11,7 @@ const flowsMax = 100;
  * and drops packets to pod and Service IPs that match `filter`. Needs root.
  */
 export async function installLeakCounter(hook: 'forward' | 'prerouting', filter: string) {
-  const packetMatch = `${filter} ip daddr { ${ranges.join(', ')} }`;
+  const packetMatch = `${filter} ip daddr { ${clusterRanges.join(', ')} }`;
   await mustRun('nft', [
     `add table ${tableName}; delete table ${tableName}
     table ${tableName} {
@@ -30,7 +30,7 @@ export async function installLeakCounter(hook: 'forward' | 'prerouting', filter:
   const needsRoutes = hook === 'forward' && (await mustRun('ip', ['route', 'show', 'default'])) === '';
   if (needsRoutes) {
     await mustRun('sh', ['-c', `ip link show ${sink} || ip link add ${sink} up type bridge`]);
-    for (const range of ranges) await mustRun('ip', ['route', 'replace', range, 'dev', sink]);
+    for (const range of clusterRanges) await mustRun('ip', ['route', 'replace', range, 'dev', sink]);
   }
   const dumpTable = () => mustRun('nft', [`list table ${tableName}`]);
   return {

@@ -20,14 +20,14 @@ export async function startLearnerShell(t: Test, port: number): Promise<RunLine>
 
 export async function openShell(cluster: TestCluster): Promise<GuideShell> {
   const { dataDirectory, kubeconfig } = cluster;
-  const programs = {
+  const programPaths = {
     node: process.execPath,
     cli: join(root, 'dist/kubelab.mjs'),
     kubectl: cluster.kubectl().path,
   };
   const shell = startGuideShell('bash', [], {
     cwd: dataDirectory,
-    env: { ...process.env, ...programs, KUBECONFIG: kubeconfig },
+    env: { ...process.env, ...programPaths, KUBECONFIG: kubeconfig },
   });
   await shell.type('kubelab() { "$node" "$cli" --data "$PWD" "$@"; }');
   await shell.type('kubectl() { "$kubectl" --cache-dir "$PWD/kubectl-cache" "$@"; }');

@@ -19,7 +19,7 @@ export interface Load {
   stop(): Promise<void>;
 }
 
-export function repeat(work: (round: number) => Promise<string>, pauseMs: number): Load {
+export function startLoadLoop(work: (round: number) => Promise<string>, pauseMs: number): Load {
   const attempts: Attempt[] = [];
   let stopped = false;
   const loop = async () => {
@@ -47,7 +47,7 @@ export function repeat(work: (round: number) => Promise<string>, pauseMs: number
 
 /** Sends requests to a Service, each on a new connection. */
 export function startHttpLoad(url: string, pauseMs = 20): Load {
-  return repeat(async () => {
+  return startLoadLoop(async () => {
     const { code, body } = await curl(url);
     if (code !== 200) throw new Error(`answered ${code}: ${body}`);
     return body;
@@ -59,7 +59,7 @@ export function startHttpLoad(url: string, pauseMs = 20): Load {
  * is lost.
  */
 export function writeLoad(create: (name: string) => Promise<void>, prefix: string, pauseMs = 10): Load {
-  return repeat(async (round) => {
+  return startLoadLoop(async (round) => {
     const name = `${prefix}-${round}`;
     await create(name);
     return name;

@@ -9,6 +9,6 @@ import { runNpm } from './npm.js';
  */
 export async function packKubelab(tarballPath: string): Promise<void> {
   const args = ['pack', '--ignore-scripts', '--silent', '--pack-destination', dirname(tarballPath)];
-  const printed = await runNpm(root, ...args);
-  renameSync(join(dirname(tarballPath), printed.trim().split('\n').at(-1) ?? ''), tarballPath);
+  const output = await runNpm(root, ...args);
+  renameSync(join(dirname(tarballPath), output.trim().split('\n').at(-1) ?? ''), tarballPath);
 }

@@ -6,7 +6,7 @@ import { writeLayout } from './machine-images.js';
 import { kubeletFlags, missingNodePrerequisites, type RealNode, startRealNode } from './real-node.js';
 import { mustRun, until } from './run.js';
 
-const planeIp = '192.168.78.254';
+const controlPlaneIp = '192.168.78.254';
 const podRange = '10.244.0.0/16';
 const busyboxPath = '/bin/busybox';
 
@@ -25,7 +25,7 @@ interface ClusterNode extends RealNode {
 
 interface RealCluster {
   readonly kubeconfig: string;
-  readonly plane: RealControlPlane;
+  readonly controlPlane: RealControlPlane;
   readonly nodes: readonly ClusterNode[];
   stop(): Promise<void>;
 }
@@ -48,7 +48,7 @@ const tunings = {
  * and the kubelets accept anonymous requests.
  */
 export async function startRealCluster(
-  programs: string,
+  programFolder: string,
   { nodeCount = 2, tuning = 'fast' }: { nodeCount?: number; tuning?: keyof typeof tunings } = {},
 ): Promise<RealCluster> {
   await shell(
@@ -57,33 +57,33 @@ export async function startRealCluster(
     // The MAC address is fixed. Otherwise the bridge would use a port's address, which changes when that port
     // is removed.
     'ip link add lan address 02:00:00:00:78:fe up type bridge',
-    `ip address add ${planeIp}/24 dev lan`,
+    `ip address add ${controlPlaneIp}/24 dev lan`,
   );
   const apiServerFlags = [
     '--bind-address=0.0.0.0',
-    `--advertise-address=${planeIp}`,
+    `--advertise-address=${controlPlaneIp}`,
     '--endpoint-reconciler-type=lease',
     '--allow-privileged',
     '--enable-aggregator-routing',
     '--kubelet-preferred-address-types=InternalIP',
   ];
-  const plane = await startRealControlPlane(apiServerFlags, [planeIp, '10.96.0.1']);
+  const controlPlane = await startRealControlPlane(apiServerFlags, [controlPlaneIp, '10.96.0.1']);
   const nodes: RealNode[] = [];
   const stop = async () => {
     await Promise.all(nodes.map((node) => node.remove()));
-    await plane.stop();
+    await controlPlane.stop();
   };
   try {
     const { scheduler, controllerManager, kubelet } = tunings[tuning];
-    await plane.startControllers({
+    await controlPlane.startControllers({
       scheduler: ['--leader-elect=false', ...scheduler],
       controllerManager: ['--leader-elect=false', ...controllerManager],
     });
-    await writeImages(join(plane.directory, 'images'));
+    await writeImages(join(controlPlane.directory, 'images'));
     for (let index = 1; index <= nodeCount; index += 1)
-      nodes.push(await startRealNode(`real-${index}`, [programs]));
-    const joinedNodes = await Promise.all(nodes.map((node, index) => joinNode(node, index + 1, plane, kubelet)));
-    return { kubeconfig: plane.kubeconfig('admin'), plane, nodes: joinedNodes, stop };
+      nodes.push(await startRealNode(`real-${index}`, [programFolder]));
+    const joinedNodes = await Promise.all(nodes.map((node, index) => joinNode(node, index + 1, controlPlane, kubelet)));
+    return { kubeconfig: controlPlane.kubeconfig('admin'), controlPlane, nodes: joinedNodes, stop };
   } catch (error) {
     await stop();
     throw error;
@@ -128,11 +128,11 @@ async function joinNode(
     `ip route add ${podCIDR} via ${ip}`,
   );
   await node.shell(
-    `ip address add ${ip}/24 dev eth0; ip link set eth0 up; ip route add default via ${planeIp}`,
+    `ip address add ${ip}/24 dev eth0; ip link set eth0 up; ip route add default via ${controlPlaneIp}`,
   );
   await node.shell(`tar -cC ${plane.directory}/images . | ctr -n k8s.io images import -`);
   const kubeconfig = join(plane.directory, `${name}.conf`);
-  writeFileSync(kubeconfig, readFileSync(plane.kubeconfig('admin'), 'utf8').replace('127.0.0.1', planeIp));
+  writeFileSync(kubeconfig, readFileSync(plane.kubeconfig('admin'), 'utf8').replace('127.0.0.1', controlPlaneIp));
   const nodeClient = plane.client.for<Node>(nodeKind);
   await nodeClient.create({ apiVersion: 'v1', kind: 'Node', metadata: { name }, spec: { podCIDR } });
   const boot = () => {

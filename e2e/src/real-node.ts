@@ -9,12 +9,12 @@ import { type BackgroundCommand, mustRun, runInBackground, until } from './run.j
 
 const timeoutMs = 120_000;
 const busyboxPath = '/bin/busybox';
-const plugins = '/usr/lib/cni';
+const cniPluginFolder = '/usr/lib/cni';
 /** Files that the node needs, with the Debian package or the feature that provides each file. */
 const requiredFiles = {
   '/usr/bin/containerd': 'containerd',
   '/usr/sbin/iptables': 'iptables',
-  [`${plugins}/ptp`]: 'containernetworking-plugins',
+  [`${cniPluginFolder}/ptp`]: 'containernetworking-plugins',
   [busyboxPath]: 'busybox-static',
   '/sys/fs/cgroup/memory/tasks': 'cgroup v1',
 };
@@ -52,7 +52,7 @@ export interface RealNode {
 /**
  * Starts the sandbox and containerd. `programs` contain the Kubernetes binaries. The node has no network yet.
  */
-export async function startRealNode(name: string, programs: readonly string[]): Promise<RealNode> {
+export async function startRealNode(name: string, programFolders: readonly string[]): Promise<RealNode> {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-real-node-'));
   const sandboxProcess = spawn(join(root, 'e2e/real-node/start.sh'), [folder, name], {
     stdio: ['pipe', 'pipe', 'inherit'],
@@ -73,7 +73,7 @@ export async function startRealNode(name: string, programs: readonly string[]): 
     '--',
     'env',
     '-i',
-    `PATH=${programs.join(':')}:/usr/sbin:/usr/bin:/sbin:/bin`,
+    `PATH=${programFolders.join(':')}:/usr/sbin:/usr/bin:/sbin:/bin`,
     'TMPDIR=/run',
     'sh',
     '-ec',
@@ -123,7 +123,7 @@ async function startContainerd(node: RealNode, folder: string): Promise<void> {
   const configSections = [
     'version = 2\n[plugins."io.containerd.internal.v1.opt"]\npath = "/var/lib/containerd-opt"',
     `[${criSection}]\nsandbox_image = "${nodeImage}"\nrestrict_oom_score_adj = true\ndisable_apparmor = true`,
-    `[${criSection}.cni]\nbin_dir = "${plugins}"\nconf_template = "${join(root, 'examples/real-kubelet/cni.template')}"`,
+    `[${criSection}.cni]\nbin_dir = "${cniPluginFolder}"\nconf_template = "${join(root, 'examples/real-kubelet/cni.template')}"`,
   ];
   writeFileSync(join(folder, 'containerd.toml'), `${configSections.join('\n')}\n`);
   node.startDaemon('containerd', `rm -rf /etc/cni; exec containerd --config ${folder}/containerd.toml`);

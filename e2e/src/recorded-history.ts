@@ -52,7 +52,7 @@ export async function listIncidents({ kubelab }: Cluster): Promise<IncidentSumma
 
 /** Waits until the cluster has recovered from the latest incident in which this component failed. */
 export async function waitForIncident(cluster: Cluster, component: string): Promise<Incident> {
-  const recovered = async () => {
+  const findResolvedIncident = async () => {
     const incident = (await listIncidents(cluster)).findLast(({ subjects }) =>
       subjects.includes(`component/${component}`),
     );
@@ -60,7 +60,7 @@ export async function waitForIncident(cluster: Cluster, component: string): Prom
   };
   const { id } = await until(
     `the cluster has recovered from the failure of ${component}`,
-    recovered,
+    findResolvedIncident,
     waitOptions,
   );
   return JSON.parse(await cluster.kubelab('incidents', String(id), '-o', 'json'));

@@ -107,7 +107,7 @@ export async function until<T>(
   const startedMs = performance.now();
   let lastError: unknown = 'nothing';
   for (;;) {
-    const probedMs = performance.now();
+    const probeStartedAtMs = performance.now();
     try {
       const result = await probe();
       if (result !== undefined && result !== false) return result;
@@ -119,7 +119,7 @@ export async function until<T>(
         `timed out after ${options.timeoutMs} ms waiting until ${description}; last error: ${String(lastError)}`,
       );
     }
-    const pauseMs = Math.min(2 * (performance.now() - probedMs), pauseMaxMs);
+    const pauseMs = Math.min(2 * (performance.now() - probeStartedAtMs), pauseMaxMs);
     await sleep(Math.max(options.everyMs ?? 100, pauseMs));
   }
 }

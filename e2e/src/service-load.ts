@@ -27,10 +27,10 @@ export interface ServiceLoad {
   stop(): Promise<void>;
 }
 
-const program = fileURLToPath(new URL('service-load-main.js', import.meta.url));
+const generatorPath = fileURLToPath(new URL('service-load-main.js', import.meta.url));
 
 export function serviceLoad(urls: readonly string[], options: Omit<LoadConfig, 'urls'>): ServiceLoad {
-  const child = fork(program);
+  const child = fork(generatorPath);
   const exited = once(child, 'exit');
   const failures: Attempt[] = [];
   let responseCount = 0;

@@ -10,7 +10,7 @@ import { gzipSync } from 'node:zlib';
 import { listeningPort } from '@kubelab/world/helpers';
 
 const cliPath = fileURLToPath(new URL('../../../cli/dist/src/main.js', import.meta.url));
-const prefix = '/courses/autumn/';
+const pathPrefix = '/courses/autumn/';
 const contentTypes = new Map([
   ['.html', 'text/html'],
   ['.js', 'text/javascript'],
@@ -35,10 +35,10 @@ export interface SiteServer {
 export async function serveSite(extraFiles: Readonly<Record<string, string>> = {}): Promise<SiteServer> {
   const files = await siteFiles();
   for (const [name, text] of Object.entries(extraFiles)) files.set(name, Buffer.from(text));
-  const compressedFiles = new Map([...files].map(([name, bytes]) => [prefix + name, gzipSync(bytes)]));
+  const compressedFiles = new Map([...files].map(([name, bytes]) => [pathPrefix + name, gzipSync(bytes)]));
   const requests: SiteServer['requests'] = [];
   const server = createServer(({ url = '' }, response) => {
-    const path = url === prefix ? `${prefix}index.html` : url;
+    const path = url === pathPrefix ? `${pathPrefix}index.html` : url;
     const body = compressedFiles.get(path);
     requests.push({ url, bytes: body?.length ?? 0 });
     const headers = {
@@ -49,7 +49,7 @@ export async function serveSite(extraFiles: Readonly<Record<string, string>> = {
     else response.writeHead(200, headers).end(body);
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  const url = `http://127.0.0.1:${listeningPort(server)}${prefix}`;
+  const url = `http://127.0.0.1:${listeningPort(server)}${pathPrefix}`;
   return { url, files, requests, close: () => server.close().closeAllConnections() };
 }
 

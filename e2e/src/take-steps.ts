@@ -4,7 +4,7 @@ import { type RunOptions, run, sleep } from './run.js';
 import type { Step } from './tours.js';
 
 const stepMsMax = 240_000;
-const repeatMsMax = 90_000;
+const retryTimeoutMs = 90_000;
 
 /**
  * Runs commands from the documentation (see tours.ts) as if they were typed into one shell. Throws at the
@@ -12,16 +12,16 @@ const repeatMsMax = 90_000;
  */
 export async function takeSteps(t: Test, steps: readonly Step[], options: RunOptions): Promise<void> {
   const envCommands: string[] = [];
-  for (const { command, prints, exitCode = 0, repeated } of steps) {
+  for (const { command, outputPattern, exitCode = 0, mayRetry } of steps) {
     const startedMs = performance.now();
     for (;;) {
       const script = [...envCommands, command].join('\n');
       const { code, stdout, stderr } = await run('sh', ['-c', script], { ...options, timeoutMs: stepMsMax });
-      if (code === exitCode && prints.test(stdout + stderr)) break;
-      const mayRepeat = repeated || (code !== 0 && reportsTimeout(stdout + stderr));
-      if (!mayRepeat || performance.now() - startedMs > repeatMsMax)
+      if (code === exitCode && outputPattern.test(stdout + stderr)) break;
+      const mayRepeat = mayRetry || (code !== 0 && reportsTimeout(stdout + stderr));
+      if (!mayRepeat || performance.now() - startedMs > retryTimeoutMs)
         throw new Error(
-          `'${command}' ended with ${code}; expected ${exitCode} and ${prints}:\n${stdout}${stderr}`,
+          `'${command}' ended with ${code}; expected ${exitCode} and ${outputPattern}:\n${stdout}${stderr}`,
         );
       await sleep(1_000);
     }

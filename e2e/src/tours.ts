@@ -5,114 +5,114 @@
 export interface Step {
   readonly command: string;
   /** Matches standard output followed by standard error. */
-  readonly prints: RegExp;
+  readonly outputPattern: RegExp;
   /** Default: 0. */
   readonly exitCode?: number;
   /** The expected output takes a few seconds to appear, so a reader would repeat the command. */
-  readonly repeated?: true;
+  readonly mayRetry?: true;
 }
 
 const noOutput = /^$/;
 const twoNodes = /node-1 +Ready .*\nnode-2 +Ready /;
 
 export const npmStartSteps: readonly Step[] = [
-  { command: 'npm start -- --detach', prints: /login\?token=/ },
-  { command: 'export KUBECONFIG=$PWD/.kubelab/kubeconfig', prints: noOutput },
-  { command: 'kubectl get nodes', prints: twoNodes },
+  { command: 'npm start -- --detach', outputPattern: /login\?token=/ },
+  { command: 'export KUBECONFIG=$PWD/.kubelab/kubeconfig', outputPattern: noOutput },
+  { command: 'kubectl get nodes', outputPattern: twoNodes },
 ];
 
 /** This command stays in the foreground. Its output ends with the login link and the next commands. */
 export const composeUp: Step = {
   command: 'docker compose up --build',
-  prints: /http:\/\/127\.0\.0\.1:6499\/login\?token=[\s\S]*\.\/kubelab /,
+  outputPattern: /http:\/\/127\.0\.0\.1:6499\/login\?token=[\s\S]*\.\/kubelab /,
 };
 
-export const afterComposeUp: readonly Step[] = [{ command: './kubelab kubectl get nodes', prints: twoNodes }];
+export const afterComposeUp: readonly Step[] = [{ command: './kubelab kubectl get nodes', outputPattern: twoNodes }];
 
 const leaderKillSteps: readonly Step[] = [
-  { command: 'docker compose kill "$(./kubelab which leader)"', prints: /etcd-raft-\d/ },
-  { command: './kubelab trace --kind RequestVote', prints: / > .*RequestVote/, repeated: true },
-  { command: './kubelab incidents last', prints: /etcd-raft-\d \(the leader\)/, repeated: true },
+  { command: 'docker compose kill "$(./kubelab which leader)"', outputPattern: /etcd-raft-\d/ },
+  { command: './kubelab trace --kind RequestVote', outputPattern: / > .*RequestVote/, mayRetry: true },
+  { command: './kubelab incidents last', outputPattern: /etcd-raft-\d \(the leader\)/, mayRetry: true },
 ];
 
 const nodeFailureSteps: readonly Step[] = [
-  { command: './kubelab dashboard', prints: /^http:\/\/127\.0\.0\.1:6499\/login\?token=\S+\n$/ },
+  { command: './kubelab dashboard', outputPattern: /^http:\/\/127\.0\.0\.1:6499\/login\?token=\S+\n$/ },
   {
     command: './kubelab kubectl create deployment nginx --image=nginx --replicas=2',
-    prints: /^deployment.apps\/nginx created\n$/,
+    outputPattern: /^deployment.apps\/nginx created\n$/,
   },
   {
     command: './kubelab kubectl expose deployment nginx --port=80 --type=NodePort',
-    prints: /^service\/nginx exposed\n$/,
+    outputPattern: /^service\/nginx exposed\n$/,
   },
-  { command: './kubelab kubectl rollout status deployment/nginx', prints: /successfully rolled out/ },
-  { command: 'curl http://127.0.0.1:30081/', prints: /Welcome to nginx!/ },
-  { command: 'docker compose kill machine-1', prints: /machine-1/ },
+  { command: './kubelab kubectl rollout status deployment/nginx', outputPattern: /successfully rolled out/ },
+  { command: 'curl http://127.0.0.1:30081/', outputPattern: /Welcome to nginx!/ },
+  { command: 'docker compose kill machine-1', outputPattern: /machine-1/ },
   {
     command: './kubelab status',
-    prints:
+    outputPattern:
       /(?=[\s\S]*running +leader)(?=[\s\S]*node-1 +(stopped|restarting))[\s\S]*docker compose start .*machine-1/,
     exitCode: 1,
-    repeated: true,
+    mayRetry: true,
   },
   {
     command: './kubelab kubectl get pods -o wide',
-    prints: /(1\/1 +Running .* node-2 [\s\S]*){2}/,
-    repeated: true,
+    outputPattern: /(1\/1 +Running .* node-2 [\s\S]*){2}/,
+    mayRetry: true,
   },
-  { command: 'curl http://127.0.0.1:30081/', prints: /Welcome to nginx!/ },
+  { command: 'curl http://127.0.0.1:30081/', outputPattern: /Welcome to nginx!/ },
   {
     command: './kubelab incidents last',
-    prints: /node-1[\s\S]*[Rr]ecovered after[\s\S]* declares node-1 lost[\s\S]* evicts pod /,
-    repeated: true,
+    outputPattern: /node-1[\s\S]*[Rr]ecovered after[\s\S]* declares node-1 lost[\s\S]* evicts pod /,
+    mayRetry: true,
   },
-  { command: './kubelab logs deployment/nginx', prints: /nginx-.*"GET \/ HTTP/, repeated: true },
-  { command: 'docker compose start', prints: /machine-1/ },
-  { command: './kubelab status', prints: /6443 is ready/, repeated: true },
+  { command: './kubelab logs deployment/nginx', outputPattern: /nginx-.*"GET \/ HTTP/, mayRetry: true },
+  { command: 'docker compose start', outputPattern: /machine-1/ },
+  { command: './kubelab status', outputPattern: /6443 is ready/, mayRetry: true },
 ];
 
 export const dockerTour: readonly Step[] = [...leaderKillSteps, ...nodeFailureSteps];
 
 /** docs/start/tour.md, in its form for Node.js. withDocker() derives the form for Docker. */
 export const tour: readonly Step[] = [
-  { command: 'kubectl apply -f examples/echo.yaml', prints: /deployment.apps\/echo created/ },
-  { command: 'kubectl rollout status deployment/echo', prints: /successfully rolled out/ },
-  { command: 'kubectl get pods -o wide', prints: /(echo-\S+ +1\/1 +Running .* node-\d [\s\S]*){3}/ },
-  { command: 'curl http://127.0.0.1:30080/', prints: /"pod":"echo-/ },
+  { command: 'kubectl apply -f examples/echo.yaml', outputPattern: /deployment.apps\/echo created/ },
+  { command: 'kubectl rollout status deployment/echo', outputPattern: /successfully rolled out/ },
+  { command: 'kubectl get pods -o wide', outputPattern: /(echo-\S+ +1\/1 +Running .* node-\d [\s\S]*){3}/ },
+  { command: 'curl http://127.0.0.1:30080/', outputPattern: /"pod":"echo-/ },
   {
     command: 'npx --no kubelab status',
-    prints: /etcd-raft-\d +running +leader[\s\S]* is ready/,
-    repeated: true,
+    outputPattern: /etcd-raft-\d +running +leader[\s\S]* is ready/,
+    mayRetry: true,
   },
   {
     command: 'npx --no kubelab kill leader',
-    prints: /killed\n[\s\S]* leads after [\s\S]*none was lost[\s\S]*is ready after/,
+    outputPattern: /killed\n[\s\S]* leads after [\s\S]*none was lost[\s\S]*is ready after/,
   },
-  { command: 'npx --no kubelab pause apiserver-0', prints: /^apiserver-0 paused\n/ },
-  { command: 'npx --no kubelab resume apiserver-0', prints: /^apiserver-0 resumed\n/ },
-  { command: 'npx --no kubelab kill node-1 --whole-node', prints: /^node-1 and kube-proxy-1.* killed\n/ },
-  { command: 'npx --no kubelab start node-1 --whole-node', prints: /^node-1 and kube-proxy-1.* started\n/ },
-  { command: 'npx --no kubelab chaos inject partition leader / etcd-raft', prints: /partition/ },
-  { command: 'npx --no kubelab chaos heal', prints: /healed/ },
+  { command: 'npx --no kubelab pause apiserver-0', outputPattern: /^apiserver-0 paused\n/ },
+  { command: 'npx --no kubelab resume apiserver-0', outputPattern: /^apiserver-0 resumed\n/ },
+  { command: 'npx --no kubelab kill node-1 --whole-node', outputPattern: /^node-1 and kube-proxy-1.* killed\n/ },
+  { command: 'npx --no kubelab start node-1 --whole-node', outputPattern: /^node-1 and kube-proxy-1.* started\n/ },
+  { command: 'npx --no kubelab chaos inject partition leader / etcd-raft', outputPattern: /partition/ },
+  { command: 'npx --no kubelab chaos heal', outputPattern: /healed/ },
   {
     command: 'npx --no kubelab incidents',
-    prints: /\(the leader\) was killed[\s\S]*partition/,
-    repeated: true,
+    outputPattern: /\(the leader\) was killed[\s\S]*partition/,
+    mayRetry: true,
   },
-  { command: 'npx --no kubelab incidents last --save incident.html', prints: /incident\.html/ },
+  { command: 'npx --no kubelab incidents last --save incident.html', outputPattern: /incident\.html/ },
   {
     command: 'npx --no kubelab logs etcd-raft --grep leader',
-    prints: /etcd-raft-\d.*leader/,
-    repeated: true,
+    outputPattern: /etcd-raft-\d.*leader/,
+    mayRetry: true,
   },
-  { command: 'npx --no kubelab trace deployment/echo', prints: /controller-manager/ },
-  { command: 'npx --no kubelab trace apply -f examples/web.yaml', prints: /scheduler-\d[\s\S]*node-\d/ },
-  { command: 'npx --no kubelab why web', prints: /node-1[\s\S]*node-2|node-2[\s\S]*node-1/ },
-  { command: 'npx --no kubelab why web --to service/echo:80', prints: /echo/ },
-  { command: 'npx --no kubelab trace --limit 20', prints: / > / },
-  { command: 'eval "$(npx --no kubelab env etcdctl)"', prints: noOutput },
-  { command: 'etcdctl endpoint status -w table', prints: /(https:\/\/127\.0\.0\.1:\d+ [\s\S]*){3}/ },
-  { command: 'etcdctl get /registry/core/pods --prefix --keys-only', prints: /\/default\/echo-/ },
+  { command: 'npx --no kubelab trace deployment/echo', outputPattern: /controller-manager/ },
+  { command: 'npx --no kubelab trace apply -f examples/web.yaml', outputPattern: /scheduler-\d[\s\S]*node-\d/ },
+  { command: 'npx --no kubelab why web', outputPattern: /node-1[\s\S]*node-2|node-2[\s\S]*node-1/ },
+  { command: 'npx --no kubelab why web --to service/echo:80', outputPattern: /echo/ },
+  { command: 'npx --no kubelab trace --limit 20', outputPattern: / > / },
+  { command: 'eval "$(npx --no kubelab env etcdctl)"', outputPattern: noOutput },
+  { command: 'etcdctl endpoint status -w table', outputPattern: /(https:\/\/127\.0\.0\.1:\d+ [\s\S]*){3}/ },
+  { command: 'etcdctl get /registry/core/pods --prefix --keys-only', outputPattern: /\/default\/echo-/ },
 ];
 
 /** Rewrites a step's command for Docker, as docs/start/tour.md instructs. */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { root } from './cluster.js';
 import { kubectlMinor } from './kubectl.js';
 import { run, until } from './run.js';
-import { describeMismatch, parseTranscript, printedLines, type Step } from './transcript.js';
+import { describeMismatch, parseTranscript, toTranscriptLines, type Step } from './transcript.js';
 
 const retryTimeoutMs = 40_000;
 /** A step's timeout. It is generous, because on a busy machine, one step may start kubectl sixty times. */
@@ -12,7 +12,7 @@ const stepMs = 180_000;
 
 export interface StepOutcome {
   readonly step: Step;
-  readonly printed: readonly string[];
+  readonly actualLines: readonly string[];
   /** The first difference from the expected output, or undefined. */
   readonly wrong: string | undefined;
 }
@@ -26,7 +26,7 @@ export interface TranscriptShell {
   /** The minor version of kubectl. */
   readonly minorVersion: number;
   /** Runs all steps for this version of kubectl in order, even if some of them fail. */
-  play(name: string): AsyncGenerator<StepOutcome>;
+  runTranscript(name: string): AsyncGenerator<StepOutcome>;
   close(): void;
 }
 
@@ -53,8 +53,8 @@ export function transcriptShell(options: {
     run('bash', ['-c', `exec 2>&1\n${script}`], { env, cwd: work, timeoutMs: stepMs });
   const runOnce = async (step: Step): Promise<StepOutcome> => {
     const { stdout, code } = await runBash(step.command);
-    const printed = printedLines(stdout, code);
-    return { step, printed, wrong: describeMismatch(step.expectedLines, printed, namespace) };
+    const actualLines = toTranscriptLines(stdout, code);
+    return { step, actualLines, wrong: describeMismatch(step.expectedLines, actualLines, namespace) };
   };
   const runStep = async (step: Step): Promise<StepOutcome> => {
     if (!step.shouldRetry) return runOnce(step);
@@ -70,7 +70,7 @@ export function transcriptShell(options: {
   return {
     namespace,
     minorVersion,
-    play: async function* (name) {
+    runTranscript: async function* (name) {
       const text = readFileSync(join(root, 'e2e/test/kubectl/transcripts', `${name}.txt`), 'utf8');
       await runBash('kubectl create namespace $NS; kubectl config set-context --current --namespace=$NS');
       for (const step of parseTranscript(text))

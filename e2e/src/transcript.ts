@@ -75,7 +75,7 @@ function withoutTrailingBlanks(lines: readonly string[]): string[] {
 }
 
 /** Formats output and exit code as they appear in a transcript. */
-export function printedLines(output: string, code: number): string[] {
+export function toTranscriptLines(output: string, code: number): string[] {
   const lines = withoutTrailingBlanks(output.split('\n').map((line) => line.trimEnd()));
   return code === 0 ? lines : [...lines, `[${code}]`];
 }
@@ -83,14 +83,14 @@ export function printedLines(output: string, code: number): string[] {
 /** Describes the first line that differs from the expected output. Returns undefined if there is none. */
 export function describeMismatch(
   expected: readonly string[],
-  printed: readonly string[],
+  actualLines: readonly string[],
   namespace: string,
 ): string | undefined {
   const pattern = expected.map((line) => (line.trim() === '...' ? '...' : compileLinePattern(line, namespace)));
-  if (matchesFrom(pattern, printed, 0, 0)) return undefined;
+  if (matchesFrom(pattern, actualLines, 0, 0)) return undefined;
   // The message names the first line that differs, or the first `...` if all lines before it match.
-  const mismatchIndex = pattern.findIndex((line, index) => line === '...' || !lineMatches(line, printed[index]));
-  return `line ${mismatchIndex + 1}: expected ${expected[mismatchIndex] ?? 'no more'}, printed ${printed[mismatchIndex] ?? 'no more'}`;
+  const mismatchIndex = pattern.findIndex((line, index) => line === '...' || !lineMatches(line, actualLines[index]));
+  return `line ${mismatchIndex + 1}: expected ${expected[mismatchIndex] ?? 'no more'}, printed ${actualLines[mismatchIndex] ?? 'no more'}`;
 }
 
 type LinePattern = RegExp | '...';
@@ -101,16 +101,16 @@ function lineMatches(pattern: RegExp, line: string | undefined): boolean {
 
 function matchesFrom(
   pattern: readonly LinePattern[],
-  printed: readonly string[],
+  actualLines: readonly string[],
   patternIndex: number,
   lineIndex: number,
 ): boolean {
   const expected = pattern[patternIndex];
-  if (expected === undefined) return lineIndex === printed.length;
+  if (expected === undefined) return lineIndex === actualLines.length;
   if (expected !== '...')
-    return lineMatches(expected, printed[lineIndex]) && matchesFrom(pattern, printed, patternIndex + 1, lineIndex + 1);
-  for (let nextIndex = lineIndex; nextIndex <= printed.length; nextIndex += 1)
-    if (matchesFrom(pattern, printed, patternIndex + 1, nextIndex)) return true;
+    return lineMatches(expected, actualLines[lineIndex]) && matchesFrom(pattern, actualLines, patternIndex + 1, lineIndex + 1);
+  for (let nextIndex = lineIndex; nextIndex <= actualLines.length; nextIndex += 1)
+    if (matchesFrom(pattern, actualLines, patternIndex + 1, nextIndex)) return true;
   return false;
 }
 

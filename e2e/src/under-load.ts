@@ -8,7 +8,7 @@ import { sleep, until } from './run.js';
  * succeed again, and lists acknowledged writes that were lost. `injectFault` returns the time from which the
  * outage is measured.
  */
-export async function underLoad(cluster: TestCluster, prefix: string, injectFault: () => Promise<number>) {
+export async function underLoad(cluster: TestCluster, namePrefix: string, injectFault: () => Promise<number>) {
   const kubectl = cluster.kubectl();
   const createConfigMap = async (name: string) => {
     const manifest = JSON.stringify({
@@ -21,7 +21,7 @@ export async function underLoad(cluster: TestCluster, prefix: string, injectFaul
     // If the response to a write was lost, the object may exist already when kubectl tries again.
     if (code !== 0 && !stderr.includes('AlreadyExists')) throw new Error(stderr);
   };
-  const writes = writeLoad(createConfigMap, prefix);
+  const writes = writeLoad(createConfigMap, namePrefix);
   const requests = startHttpLoad(echoUrl);
   await sleep(500);
   const faultAtMs = await injectFault();

@@ -39,10 +39,10 @@ export async function verifyTranscripts(options: {
         const namespace = `${name}-${kubectlMinor(path)}`;
         const shell = transcriptShell({ path, kubeconfig: cluster.kubeconfig, namespace });
         t.teardown(() => shell.close());
-        for await (const { step, printed, wrong } of shell.play(name)) {
+        for await (const { step, actualLines, wrong } of shell.runTranscript(name)) {
           const title = `${name}.txt:${step.lineNumber} ${step.command.split('\n')[0]}`;
           if (wrong === undefined) t.pass(title);
-          else t.equal(printed.join('\n'), step.expectedLines.join('\n'), `${title} (${wrong})`);
+          else t.equal(actualLines.join('\n'), step.expectedLines.join('\n'), `${title} (${wrong})`);
         }
       });
 }

@@ -52,7 +52,7 @@ function testStep(title: string, body: (t: Test) => Promise<void>): void {
 }
 
 /** Returns the names of the ready pods of echo, with their nodes. */
-async function readyPods(machine: Machine): Promise<Map<string, unknown>> {
+async function listReadyPods(machine: Machine): Promise<Map<string, unknown>> {
   const list = await callApi(machine, '/api/v1/namespaces/default/pods?labelSelector=app%3Decho');
   const ready = list
     .items()
@@ -65,7 +65,7 @@ async function readyPods(machine: Machine): Promise<Map<string, unknown>> {
 function untilPodsOn(runningMachines: readonly Machine[]): Promise<string[]> {
   const nodes: unknown[] = runningMachines.map(nodeNameOf);
   const areReady = async () => {
-    const pods = await readyPods(runningMachines[0] ?? firstMachine);
+    const pods = await listReadyPods(runningMachines[0] ?? firstMachine);
     if (pods.size === replicas && [...pods.values()].every((node) => nodes.includes(node)))
       return [...pods.keys()];
     throw new Error(`ready are: ${[...pods].join(' ')}`);
@@ -172,14 +172,14 @@ testStep('the commands of docs/tasks/swarm.md start a cluster on three machines'
   await kubectl(firstMachine, 'apply', '--filename', 'examples/echo.yaml');
   await kubectl(firstMachine, 'create', 'ingress', 'echo', '--default-backend=echo:80');
   await untilServed(machines);
-  t.strictSame([...(await readyPods(firstMachine)).values()].sort(), machines.map(nodeNameOf), 'each node has a pod');
+  t.strictSame([...(await listReadyPods(firstMachine)).values()].sort(), machines.map(nodeNameOf), 'each node has a pod');
 });
 
 testStep('the web page has a link, and the rules of "Access" close the ports to other machines', async (t) => {
   const loginLink = (await firstMachine.type(findGuideCommands('kubelab.mjs dashboard'))).trim();
   t.match(loginLink, /^https:\/\/127.0.0.1:6498\/login\?token=/);
-  const page = `https://${firstMachine.address}:6498/`;
-  const requestDashboard = () => sendRequest(readCredentials(kubeconfig), page, { servername: 'localhost' });
+  const dashboardUrl = `https://${firstMachine.address}:6498/`;
+  const requestDashboard = () => sendRequest(readCredentials(kubeconfig), dashboardUrl, { servername: 'localhost' });
   await t.resolves(requestDashboard(), 'the dashboard responds');
   await firstMachine.type(findGuideCommands('DOCKER-USER'));
   await Promise.all([t.rejects(requestDashboard(), /no answer/), t.rejects(callApi(firstMachine, '/version'), /no answer/)]);
@@ -194,7 +194,7 @@ for (const victim of machines.toReversed().filter(({ number }) => !isBrief || nu
     const writers = startWriters(`without-${victim.number}`);
     t.teardown(() => Promise.all([...writers.values()].map((load) => load.stop())));
     await untilWriting(writers, machines);
-    t.ok([...(await readyPods(survivor)).values()].includes(nodeNameOf(victim)), 'the victim runs a pod');
+    t.ok([...(await listReadyPods(survivor)).values()].includes(nodeNameOf(victim)), 'the victim runs a pod');
 
     await victim.kill();
     const killedAtMs = performance.now();

@@ -28,7 +28,7 @@ const databases = [
   { name: 'from-root', securityContext: { fsGroup: 999 }, keyMode: 0o640 },
 ];
 
-const postgres = (registry: string, { name, securityContext, keyMode }: (typeof databases)[number]) => `
+const postgresManifest = (registry: string, { name, securityContext, keyMode }: (typeof databases)[number]) => `
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: { name: ${name} }
@@ -144,7 +144,7 @@ async function assertPodLister(t: Test, { kubectl }: Session): Promise<void> {
 /** Runs typical manifests for nginx, PostgreSQL and a pod that calls the API. */
 export async function runApplications(t: Test, session: Session): Promise<void> {
   const { registry } = session;
-  const statefulSets = databases.map((database) => postgres(registry, database));
+  const statefulSets = databases.map((database) => postgresManifest(registry, database));
   await session.apply(
     [nginxManifest(registry), await tlsSecret(), ...statefulSets, podListerManifest(registry)].join('\n---\n'),
   );

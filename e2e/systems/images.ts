@@ -65,7 +65,7 @@ fi
 exec postgres -h 0.0.0.0 -k '' "$@"
 `;
 
-function postgres(): MachineImage {
+function buildPostgresImage(): MachineImage {
   const versions = '/usr/lib/postgresql';
   const version = (existsSync(versions) ? readdirSync(versions) : []).find((name) =>
     existsSync(`${versions}/${name}/bin/postgres`),
@@ -87,4 +87,4 @@ function postgres(): MachineImage {
   };
 }
 
-export const applicationImages = () => ({ nginx: nginxImage, curl: curlImage, postgres: postgres() });
+export const applicationImages = () => ({ nginx: nginxImage, curl: curlImage, postgres: buildPostgresImage() });

@@ -3,7 +3,7 @@
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Test } from 'tap';
-import { podsBehind } from '../src/http.js';
+import { findRespondingPods } from '../src/http.js';
 import { mustRun, run, until } from '../src/run.js';
 import { programsFolder } from './paths.js';
 import { type Session, timeoutMs } from './session.js';
@@ -39,7 +39,7 @@ export async function takeTour(t: Test, session: Session): Promise<void> {
   await kubectl('apply', '-f', join(session.examplesFolder, 'echo.yaml'));
   await kubectl('run', 'greeter', `--image=${session.registry}/greeter`, '--labels=app=greeter');
   await session.wait('rollout', 'status', 'deployment/echo');
-  const allRespond = async () => (await podsBehind('http://127.0.0.1:30080/', 6)).size === 3;
+  const allRespond = async () => (await findRespondingPods('http://127.0.0.1:30080/', 6)).size === 3;
   t.ok(await until('three pods answer', allRespond, { timeoutMs }), 'each pod responds through the Service');
 
   await session.wait('wait', '--for=condition=Ready', 'pod/greeter');
@@ -67,8 +67,8 @@ async function assertRuntime(t: Test, { kubectl, kubeconfig, system }: Session):
   const versions = await kubectl('get', 'nodes', '-o', 'jsonpath={..containerRuntimeVersion}');
   t.match(versions.split(' '), [system.runtime, system.runtime], `both nodes report ${system.runtime}`);
   // find cannot enter the folders of the containers' users, so its exit code is ignored.
-  const pattern = ['-path', '*/runtime-state/container/*', '-printf', '%f\\n'];
-  const files = (await run('find', [dirname(kubeconfig), ...pattern])).stdout.split('\n');
+  const findArgs = ['-path', '*/runtime-state/container/*', '-printf', '%f\\n'];
+  const files = (await run('find', [dirname(kubeconfig), ...findArgs])).stdout.split('\n');
   const countFiles = (name: string) => files.filter((file) => file === name).length;
   // Without subordinate ids, the container with a USER needs a user namespace, so the built-in launcher runs
   // it.

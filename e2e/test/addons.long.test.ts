@@ -85,7 +85,7 @@ t.test('Traefik serves an HTTPRoute, and Prometheus scrapes it and the cluster',
   await kubectl('expose', 'deployment', 'web', '--port=8080');
   await kubectl('apply', '-f', join(root, 'deploy/addons/prometheus.yaml'));
   const gatewayUrl = await enableAddon('traefik', '--definitions', writeListFile('gateway.json', gatewayKinds.map(stubCrd)));
-  const prometheus = await enableAddon('prometheus');
+  const prometheusUrl = await enableAddon('prometheus');
   await kubectl('apply', '-f', writeListFile('route.json', [route]));
   await until(
     'the route works',
@@ -95,13 +95,13 @@ t.test('Traefik serves an HTTPRoute, and Prometheus scrapes it and the cluster',
   t.equal((await curl(`${gatewayUrl}/other`)).code, 404);
 
   const query = async (expression: string): Promise<unknown[]> =>
-    JSON.parse((await curl(`${prometheus}/api/v1/query?query=${encodeURIComponent(expression)}`)).body).data.result;
+    JSON.parse((await curl(`${prometheusUrl}/api/v1/query?query=${encodeURIComponent(expression)}`)).body).data.result;
   const dashboards = ['apiserver', 'nodes'].map((name) =>
     readFileSync(join(root, `deploy/monitoring/grafana/boards/kubelab-${name}.json`), 'utf8'),
   );
-  const panels = [...dashboards.join().matchAll(/"expr": (".*")/g)].map(([, expression = '']) => JSON.parse(expression));
-  t.ok(panels.length > 10);
-  for (const expression of [...panels, 'traefik_config_reloads_total{job="pods"}', 'up{job="kubelet-cadvisor"}'])
+  const panelQueries = [...dashboards.join().matchAll(/"expr": (".*")/g)].map(([, expression = '']) => JSON.parse(expression));
+  t.ok(panelQueries.length > 10);
+  for (const expression of [...panelQueries, 'traefik_config_reloads_total{job="pods"}', 'up{job="kubelet-cadvisor"}'])
     await until(`${expression} has a result`, async () => (await query(expression)).length > 0, waitOptions);
   await until('no target is down', async () => (await query('up == 0')).length === 0, waitOptions);
 });
@@ -126,8 +126,8 @@ t.test('`addons enable` says why an add-on is not ready', async (t) => {
 
 t.test("`addons disable` removes the add-ons, and a user's routes only on request", async (t) => {
   const disableAddon = (name: string) => cluster.kubelab('addons', 'disable', name);
-  const [printed] = await Promise.all(['traefik', 'prometheus', 'grafana'].map(disableAddon));
-  t.match(printed, 'CRDs were kept for HTTPRoute default/shop');
+  const [traefikOutput] = await Promise.all(['traefik', 'prometheus', 'grafana'].map(disableAddon));
+  t.match(traefikOutput, 'CRDs were kept for HTTPRoute default/shop');
   t.equal(await objectNames('httproutes,gateways,gatewayclasses', '-A'), `httproute.${group}/shop`);
   await cluster.kubelab('addons', 'disable', 'traefik', '--delete-routes');
   const types = 'all,configmaps,serviceaccounts,roles,rolebindings,clusterroles,clusterrolebindings,crds';

@@ -73,10 +73,10 @@ t.before(async () => {
 t.teardown(() => cluster.remove());
 
 t.test('`helm test` passes for the chart from `helm create`', async (t) => {
-  const program = join(await fetchHelmAndKubectl(), 'helm/helm');
+  const helmPath = join(await fetchHelmAndKubectl(), 'helm/helm');
   const env = { KUBECONFIG: cluster.kubeconfig, HOME: cluster.dataDirectory };
   const helm = (...args: readonly string[]) =>
-    mustRun(program, args, { env, cwd: cluster.dataDirectory, timeoutMs });
+    mustRun(helmPath, args, { env, cwd: cluster.dataDirectory, timeoutMs });
   await helm('create', 'demo');
   t.match(await helm('install', 'demo', './demo', '--wait', '--timeout=50s'), /STATUS: deployed/);
   t.match(await helm('test', 'demo', '--timeout=50s'), /Phase: +Succeeded/);
@@ -138,6 +138,6 @@ t.test('the guestbook finds the Redis leader and followers by Service name', asy
   t.strictSame(await curl(`${url}/set/message/hello`, 10_000), { code: 200, body: '+OK\r\n' });
   const hasMessage = async () => (await curl(`${url}/get/message`, 10_000)).body === '$5\r\nhello\r\n';
   await until('a follower has the message', hasMessage, { timeoutMs });
-  const responses = await Promise.all(Array.from({ length: 12 }, hasMessage));
-  t.ok(responses.every(Boolean), 'every read returns the message');
+  const readResults = await Promise.all(Array.from({ length: 12 }, hasMessage));
+  t.ok(readResults.every(Boolean), 'every read returns the message');
 });

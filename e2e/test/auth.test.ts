@@ -3,7 +3,7 @@ import { get } from 'node:https';
 import { join } from 'node:path';
 import t from 'tap';
 import { testCluster, unreplicated } from '../src/cluster.js';
-import { type HttpResponse, responseTo } from '../src/http.js';
+import { type HttpResponse, readResponse } from '../src/http.js';
 import { until } from '../src/run.js';
 
 /**
@@ -19,7 +19,7 @@ t.teardown(() => cluster.remove());
 function listPodsWith(token: string): Promise<HttpResponse> {
   const url = `https://127.0.0.1:${cluster.port}/api/v1/pods`;
   const headers = { authorization: `Bearer ${token}` };
-  return responseTo(get(url, { ca: cluster.certificate('admin').ca, headers, agent: false }), url);
+  return readResponse(get(url, { ca: cluster.certificate('admin').ca, headers, agent: false }), url);
 }
 
 const apply = (manifest: string) => kubectl.applyText(manifest);
@@ -50,7 +50,7 @@ spec:
  * A program that calls the API like any program in a pod: by the Service's address,
  * with the mounted token and CA.
  */
-const program = `
+const apiClientScript = `
 const { readFileSync } = require('node:fs');
 const { get } = require('node:https');
 const folder = JSON.parse(process.env.KUBELAB_MOUNTS)['${mountPath}'];
@@ -74,7 +74,7 @@ t.test('the cluster starts', async (t) => {
     await kubectl('create', 'rolebinding', 'reader', '--role=reader', '--serviceaccount=default:robot');
     await apply(podManifest);
     await kubectl('wait', 'pod/in-cluster', '--for=condition=Ready', '--timeout=60s');
-    const requestFromPod = async () => (await kubectl('exec', 'in-cluster', '--', 'node', '-e', program)).trim();
+    const requestFromPod = async () => (await kubectl('exec', 'in-cluster', '--', 'node', '-e', apiClientScript)).trim();
     await until('the binding grants access', async () => (await requestFromPod()) === '200', {
       timeoutMs: waitTimeoutMs,
     });

@@ -83,14 +83,14 @@ t.test('pods scale up under load and down after it, and no request fails', async
   const list = { apiVersion: 'v1', kind: 'List', items: manifest };
   await kubectl.applyText(JSON.stringify(list));
   await kubectl('rollout', 'status', 'deployment/web', '--timeout=60s');
-  const replicas = async () =>
+  const getReadyReplicas = async () =>
     Number(await kubectl('get', 'deployment', 'web', '-o=jsonpath={.status.readyReplicas}'));
-  t.equal(await replicas(), 1);
+  t.equal(await getReadyReplicas(), 1);
 
   load = serviceLoad([`http://127.0.0.1:${nodePort}/`], { clients: 4, pauseMs: 1 });
   await until(
     'the Deployment has the maximum number of replicas',
-    async () => (await replicas()) === replicasMax,
+    async () => (await getReadyReplicas()) === replicasMax,
     waitOptions,
   );
   t.match(
@@ -109,7 +109,7 @@ t.test('pods scale up under load and down after it, and no request fails', async
   t.match(await kubectl('top', 'pods'), /web-\S+\s+\d+m\s+\d+Mi/);
 
   await load.stop();
-  await until('one replica is left', async () => (await replicas()) === 1, waitOptions);
+  await until('one replica is left', async () => (await getReadyReplicas()) === 1, waitOptions);
   t.match(await kubectl('describe', 'hpa', 'web'), /New size: 1; reason: All metrics below target/);
   t.strictSame(
     load.failures().map(({ what }) => what),

@@ -68,7 +68,7 @@ const hasConfigMap = async (name: string) =>
 /**
  * Runs a shell block from the etcdctl section of docs/tasks/backup.md, with this cluster's folder and ports.
  */
-function runGuide(blockIndex: number): Promise<string> {
+function runGuideBlock(blockIndex: number): Promise<string> {
   const [, section = ''] = readFileSync(join(root, 'docs/tasks/backup.md'), 'utf8').split('## With etcdctl');
   const script = [...section.matchAll(/```sh\n(.*?)```/gs)][blockIndex]?.[1]
     ?.replaceAll('.kubelab/', './')
@@ -94,7 +94,7 @@ t.test(
     writeFileSync(testFilePath(cluster, 'volumes/disks'), 'on a disk');
     t.match(await cluster.kubelab('backup', '--volumes', backupPath), /^saved revision \d+ and 2 volumes/);
     t.equal(statSync(backupPath).mode & 0o777, 0o600);
-    await runGuide(0);
+    await runGuideBlock(0);
     writeFileSync(testFilePath(cluster), 'changed');
     await kubectl('create', 'configmap', 'lost');
 
@@ -184,7 +184,7 @@ spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce], claimRef: {namesp
 
 t.test("etcdctl's snapshot is restored as the guide says, and by kubelab", { timeout }, async (t) => {
   await kubectl('create', 'configmap', 'lost');
-  t.match(await runGuide(1), /restored revision 1000000\d{3} for etcd-raft-2/);
+  t.match(await runGuideBlock(1), /restored revision 1000000\d{3} for etcd-raft-2/);
   t.strictSame([await hasConfigMap('kept'), await hasConfigMap('lost')], [true, false]);
   await kubectl('create', 'configmap', 'lost');
   await cluster.kubelab('restore', snapshot, '--yes');

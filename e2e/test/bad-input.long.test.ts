@@ -118,9 +118,9 @@ const readClusterFiles = () =>
   );
 
 t.test('`up` rejects the data directory of a running cluster, and changes nothing', async (t) => {
-  const pids = async () => (await cluster.components()).map(({ name, pid }) => ({ name, pid }));
+  const listPids = async () => (await cluster.components()).map(({ name, pid }) => ({ name, pid }));
   await cluster.untilReady();
-  const [filesBefore, pidsBefore] = [readClusterFiles(), await pids()];
+  const [filesBefore, pidsBefore] = [readClusterFiles(), await listPids()];
   for (const detachFlags of [[], ['--detach']]) {
     const { code, stderr } = await cluster.kubelabResult('up', '--port', String(port + 1_000), ...detachFlags);
     t.equal(code, 1);
@@ -131,7 +131,7 @@ t.test('`up` rejects the data directory of a running cluster, and changes nothin
   }
   t.strictSame(readClusterFiles(), filesBefore);
   await cluster.untilReady();
-  t.strictSame(await pids(), pidsBefore, 'the same processes run');
+  t.strictSame(await listPids(), pidsBefore, 'the same processes run');
 });
 
 t.test('`down --wipe` refuses to delete a cluster whose supervisor is not responding', async (t) => {

@@ -47,17 +47,17 @@ if (user.uid !== undefined) chownSync(packageCopy, user.uid, user.gid);
  * `programs` links to every program on PATH except kubectl, so that kubelab uses its built-in kubectl.
  * `stock` holds the upstream kubectl.
  */
-const [programs, stock] = [join(packageCopy, 'programs'), join(packageCopy, 'stock')];
-for (const folder of [programs, stock]) mkdirSync(folder);
+const [programsFolder, stock] = [join(packageCopy, 'programs'), join(packageCopy, 'stock')];
+for (const folder of [programsFolder, stock]) mkdirSync(folder);
 const searched = [dirname(process.execPath), ...(process.env.PATH ?? '').split(':')].filter(existsSync);
 const programPaths = new Map(
   searched
     .reverse()
     .flatMap((folder) => readdirSync(folder).map((name) => [name, join(folder, name)] as const)),
 );
-for (const [name, path] of programPaths) if (name !== 'kubectl') symlinkSync(path, join(programs, name));
+for (const [name, path] of programPaths) if (name !== 'kubectl') symlinkSync(path, join(programsFolder, name));
 
-const shell = startGuideShell('/bin/sh', [], { cwd: packageCopy, env: { PATH: programs, HOME: packageCopy }, ...user });
+const shell = startGuideShell('/bin/sh', [], { cwd: packageCopy, env: { PATH: programsFolder, HOME: packageCopy }, ...user });
 const servers: Server[] = [];
 const listen = (address: { host: string; port: number }) =>
   new Promise<Server>((resolve, reject) => {

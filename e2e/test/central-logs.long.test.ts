@@ -25,13 +25,13 @@ const waitOptions = { timeoutMs: 90_000, everyMs: 100 };
  * The requests that history-0 has exported, each as a string with the path, the `key` header and the body.
  */
 const exportedRequests: string[] = [];
-const receiver = createServer(async (request, response) => {
+const otlpReceiver = createServer(async (request, response) => {
   exportedRequests.push(`${request.url} ${request.headers.key} ${await readText(request).catch(String)}`);
   response.end();
 });
-await once(receiver.listen(0, '127.0.0.1'), 'listening');
-t.teardown(() => void receiver.close());
-process.env.OTEL_EXPORTER_OTLP_LOGS_ENDPOINT = `http://127.0.0.1:${listeningPort(receiver)}/logs`;
+await once(otlpReceiver.listen(0, '127.0.0.1'), 'listening');
+t.teardown(() => void otlpReceiver.close());
+process.env.OTEL_EXPORTER_OTLP_LOGS_ENDPOINT = `http://127.0.0.1:${listeningPort(otlpReceiver)}/logs`;
 process.env.OTEL_EXPORTER_OTLP_LOGS_HEADERS = 'key=open';
 
 const cluster = testCluster({ port, nodes: 1, config: unreplicated });
@@ -119,15 +119,15 @@ t.test("a static pod's log is found by label, and RBAC can allow a single pod's 
   mkdirSync(manifestFolder, { recursive: true });
   writeFileSync(join(manifestFolder, 'static.json'), JSON.stringify(pod));
   await untilLine({ selector: 'app=static' }, 'from a file');
-  const rbac = `${credentials.server}/apis/rbac.authorization.k8s.io/v1/namespaces/default`;
+  const rbacUrl = `${credentials.server}/apis/rbac.authorization.k8s.io/v1/namespaces/default`;
   const metadata = { name: 'reader' };
   const rules = [
     { apiGroups: [''], resources: ['pods/log'], resourceNames: ['static-node-1'], verbs: ['get'] },
   ];
-  await sendRequest(credentials, `${rbac}/roles`, { method: 'POST', json: { metadata, rules } });
+  await sendRequest(credentials, `${rbacUrl}/roles`, { method: 'POST', json: { metadata, rules } });
   const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'Role', name: 'reader' };
   const subjects = [{ kind: 'User', name: 'alice' }];
-  await sendRequest(credentials, `${rbac}/rolebindings`, {
+  await sendRequest(credentials, `${rbacUrl}/rolebindings`, {
     method: 'POST',
     json: { metadata, roleRef, subjects },
   });

@@ -57,8 +57,8 @@ t.test('a certificate request that kubectl approves results in a working certifi
   t.match(certificateText, /TLS Web Client Authentication/);
   t.notMatch(certificateText, /Server Authentication/);
 
-  const pair = [`--client-certificate=${pathTo('jane.crt')}`, `--client-key=${pathTo('jane.key')}`];
-  await kubectl('config', 'set-credentials', 'jane', '--embed-certs', ...pair);
+  const credentialFlags = [`--client-certificate=${pathTo('jane.crt')}`, `--client-key=${pathTo('jane.key')}`];
+  await kubectl('config', 'set-credentials', 'jane', '--embed-certs', ...credentialFlags);
   const forbiddenResult = await kubectl.result(['--user=jane', 'get', 'pods']);
   t.match(forbiddenResult.stderr, /User "jane" cannot list resource "pods"/);
   await kubectl('create', 'rolebinding', 'testers', '--clusterrole=view', '--group=testers');

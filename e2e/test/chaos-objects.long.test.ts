@@ -66,8 +66,8 @@ t.test('all kinds of faults can be active at once, and deleting their objects he
   t.match(await kubectl('get', 'faults'), /NAME\s+KIND\s+TARGET\s+PHASE\s+INJECTIONS\s+HITS\s+AGE/);
   t.match(await kubectl('get', 'events', '--field-selector', 'reason=Injected'), /fault\/partition/);
   t.match(await cluster.kubelab('trace', 'fault/partition'), /status\.phase .*Injected/, 'fault is traced');
-  const patch = ['patch', 'fault', 'stop', '--type=merge', '-p', '{"spec":{"target":"leader"}}'];
-  t.match((await kubectl.result(patch)).stderr, /cannot change/);
+  const patchArgs = ['patch', 'fault', 'stop', '--type=merge', '-p', '{"spec":{"target":"leader"}}'];
+  t.match((await kubectl.result(patchArgs)).stderr, /cannot change/);
   await kubectl('delete', 'faults', '--all', '--timeout=60s');
   t.strictSame(await subject.faultyComponents(), []);
   await cluster.untilReady();
@@ -106,8 +106,8 @@ t.test('impossible faults are refused, and the cluster is healthy in the end', a
   await subject.untilFaultFree();
   await cluster.untilReady();
   // Nodes that could not renew their leases have lost their pods. On a busy machine, new pods take some time.
-  const rollout = ['rollout', 'status', 'deployment/echo', '--timeout=20s'];
-  await eventually('the pods are back', async () => (await cluster.kubectl().result(rollout)).code === 0);
+  const rolloutArgs = ['rollout', 'status', 'deployment/echo', '--timeout=20s'];
+  await eventually('the pods are back', async () => (await cluster.kubectl().result(rolloutArgs)).code === 0);
   t.ok((await subject.timeWrite()).tookMs > 0);
   const faults: { state: string }[] = JSON.parse(await cluster.kubelab('chaos', 'list', '-o', 'json'));
   t.ok(faults.every(({ state }) => state === 'healed' || state === 'failed'));

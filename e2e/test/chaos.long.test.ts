@@ -41,8 +41,8 @@ t.test('the cluster and the consistency checker start', async () => {
 });
 
 t.test('process faults kill, restart, pause and stop components', async () => {
-  const pids = new Map((await subject.components()).map(({ name, pid }) => [name, pid]));
-  const hasRestarted = async (name = '') => ![pids.get(name), null].includes(await pidOf(name));
+  const originalPids = new Map((await subject.components()).map(({ name, pid }) => [name, pid]));
+  const hasRestarted = async (name = '') => ![originalPids.get(name), null].includes(await pidOf(name));
   await injectAndHeal(['kill', 'leader'], ([name]) => hasRestarted(name));
   await injectAndHeal(['restart', 'apiserver-1'], ([name]) => hasRestarted(name));
   await injectAndHeal(['pause', 'node-2'], () => subject.isInState('node-2', 'paused'));
@@ -73,8 +73,8 @@ t.test('link faults delay, throttle and drop messages, and can select a message 
       return true; // The write timed out after three seconds.
     }
   });
-  const rates = ['--loss', '5%', '--duplicate', '5%', '--reorder', '5%', '--bandwidth', '64KB/s'];
-  await injectAndHeal(['link', 'etcd-raft-0', 'etcd-raft-1', ...rates], async () => {
+  const rateFlags = ['--loss', '5%', '--duplicate', '5%', '--reorder', '5%', '--bandwidth', '64KB/s'];
+  await injectAndHeal(['link', 'etcd-raft-0', 'etcd-raft-1', ...rateFlags], async () => {
     const { links } = await subject.suffers('etcd-raft-0');
     return links['etcd-raft-1']?.[0]?.bandwidthBytesPerSecond === 64_000;
   });

@@ -97,12 +97,12 @@ t.test('create, read, list, replace, delete', async (t) => {
     ['cm'],
   );
   t.match(metadata?.resourceVersion, /^\d+$/);
-  const replaced = await coreApi().replaceNamespacedConfigMap({
+  const replacedConfigMap = await coreApi().replaceNamespacedConfigMap({
     namespace,
     name: 'cm',
     body: { ...createdConfigMap, data: { a: '2' } },
   });
-  t.strictSame(replaced.data, { a: '2' });
+  t.strictSame(replacedConfigMap.data, { a: '2' });
   const firstPage = await coreApi().listNamespacedConfigMap({ namespace, limit: 1 });
   const secondPage = await coreApi().listNamespacedConfigMap({ namespace, _continue: firstPage.metadata?._continue });
   t.equal(firstPage.items.length, 1);
@@ -244,11 +244,11 @@ t.test('an informer continues when its apiserver exits: no event is missing or r
   const listConfigMaps = () => coreApi().listNamespacedConfigMap({ namespace, labelSelector: 'set=seen' });
   const informer = makeInformer<V1ConfigMap>(config, configMapsPath, listConfigMaps, 'set=seen');
   const addedNames: string[] = [];
-  const removed: string[] = [];
+  const removedNames: string[] = [];
   let disconnects = 0;
   let stopped = false;
   informer.on('add', ({ metadata }) => void addedNames.push(metadata?.name ?? ''));
-  informer.on('delete', ({ metadata }) => void removed.push(metadata?.name ?? ''));
+  informer.on('delete', ({ metadata }) => void removedNames.push(metadata?.name ?? ''));
   const startInformer = (): Promise<unknown> => informer.start().catch(reconnect);
   const reconnect = async () => {
     disconnects += 1;
@@ -263,12 +263,12 @@ t.test('an informer continues when its apiserver exits: no event is missing or r
   t.strictSame(items.map(({ metadata }) => metadata?.name).sort(), [...expectedNames].sort());
   await until('all 30 are cached', async () => informer.list().length === 30, { timeoutMs: waitTimeoutMs });
   t.strictSame([...addedNames].sort(), [...expectedNames].sort(), 'each ConfigMap is added once');
-  t.strictSame(removed, []);
+  t.strictSame(removedNames, []);
   await coreApi().deleteCollectionNamespacedConfigMap({ namespace, labelSelector: 'set=seen' });
   await until('the informer is empty', async () => informer.list().length === 0, {
     timeoutMs: waitTimeoutMs,
   });
-  t.strictSame([...removed].sort(), [...expectedNames].sort());
+  t.strictSame([...removedNames].sort(), [...expectedNames].sort());
   stopped = true;
   await informer.stop();
   t.comment(`the watch broke ${disconnects} times`);
@@ -282,14 +282,14 @@ interface WatchEnd {
 /** Runs one watch until it ends. */
 function watchOnce(
   query: Record<string, string | boolean>,
-  onObject: (phase: string, object: V1ConfigMap) => void,
+  onObject: (eventType: string, object: V1ConfigMap) => void,
   onController: (controller: AbortController) => void,
 ): Promise<WatchEnd> {
   return new Promise((resolve) => {
     let expired = false;
-    const onEvent = (phase: string, object: V1ConfigMap & { code?: number }) => {
-      if (phase === 'ERROR') expired = object.code === 410;
-      else onObject(phase, object);
+    const onEvent = (eventType: string, object: V1ConfigMap & { code?: number }) => {
+      if (eventType === 'ERROR') expired = object.code === 410;
+      else onObject(eventType, object);
     };
     const onEnd = (error: unknown) =>
       resolve({ expired: expired || (error instanceof Error && propertiesOf(error).statusCode === 410) });
@@ -317,9 +317,9 @@ t.test('a watch resumes from the last seen resourceVersion, or from a new list',
     while (!stopped) {
       const { expired } = await watchOnce(
         { resourceVersion: lastVersion, allowWatchBookmarks: true, labelSelector },
-        (phase, { metadata }) => {
+        (eventType, { metadata }) => {
           lastVersion = metadata?.resourceVersion ?? '';
-          if (phase !== 'BOOKMARK') seenNames.push(metadata?.name ?? '');
+          if (eventType !== 'BOOKMARK') seenNames.push(metadata?.name ?? '');
         },
         (controller) => {
           watchController = controller;
@@ -371,10 +371,10 @@ t.test('a Lease elects one leader, and a new leader when the first stops renewin
   const otherCandidates = ['a', 'b', 'c'].filter((who) => who !== leader);
   const taken = await Promise.allSettled(otherCandidates.map(takeOver));
   t.equal(taken.filter(({ status }) => status === 'fulfilled').length, 1, 'only one candidate takes over');
-  const renewal = await errorResponseOf(
+  const renewalError = await errorResponseOf(
     leaseApi.replaceNamespacedLease({ namespace, name, body: { ...initialLease, spec: buildLease(String(leader)).spec } }),
   );
-  t.equal(renewal.code, 409, 'the former leader cannot renew the Lease');
+  t.equal(renewalError.code, 409, 'the former leader cannot renew the Lease');
   const finalLease = await leaseApi.readNamespacedLease({ namespace, name });
   t.ok(otherCandidates.includes(finalLease.spec?.holderIdentity ?? ''));
   t.equal(finalLease.spec?.leaseTransitions, 1);

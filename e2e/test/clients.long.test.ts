@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import t from 'tap';
 import { writeClusterIpEcho, waitTimeoutMs } from '../src/echo.js';
 import { embeddedCluster } from '../src/embedded-cluster.js';
-import { fetchHelmAndKubectl, fetchPrometheus, pythonWithKubernetes } from '../src/foreign-clients.js';
+import { fetchHelmAndKubectl, fetchPrometheus, requirePythonClient } from '../src/foreign-clients.js';
 import { curl } from '../src/http.js';
 import { mustRun, runInBackground, until } from '../src/run.js';
 
@@ -69,20 +69,20 @@ spec:
 };
 
 t.test('Helm installs, upgrades, rolls back, tests and uninstalls a chart', async (t) => {
-  const program = join(await fetchHelmAndKubectl(), 'helm/helm');
+  const helmPath = join(await fetchHelmAndKubectl(), 'helm/helm');
   const env = { KUBECONFIG: cluster.kubeconfig, HOME: folder };
-  const helm = (...args: readonly string[]) => mustRun(program, args, { env, timeoutMs: 120_000 });
+  const helm = (...args: readonly string[]) => mustRun(helmPath, args, { env, timeoutMs: 120_000 });
   for (const [name, text] of Object.entries(chartFiles)) writeTempFile(`shop/${name}`, text);
   const chartDirectory = join(folder, 'shop');
   const kubectl = cluster.kubectl();
-  const replicas = () => kubectl('get', 'deployment', 'shop', '-o=jsonpath={.status.readyReplicas}');
+  const getReadyReplicas = () => kubectl('get', 'deployment', 'shop', '-o=jsonpath={.status.readyReplicas}');
   const getGreeting = () => kubectl('get', 'configmap', 'shop', '-o=jsonpath={.data.GREETING}');
 
   t.match(await helm('install', 'shop', chartDirectory, '--wait', '--timeout=60s'), /STATUS: deployed/);
-  t.equal(await replicas(), '1');
+  t.equal(await getReadyReplicas(), '1');
   t.match(await helm('test', 'shop', '--timeout=60s'), /Phase: +Succeeded/);
   await helm('upgrade', 'shop', chartDirectory, '--set=replicas=2,greeting=bye', '--wait', '--timeout=60s');
-  t.strictSame([await replicas(), await getGreeting()], ['2', 'bye']);
+  t.strictSame([await getReadyReplicas(), await getGreeting()], ['2', 'bye']);
   await helm('rollback', 'shop', '1', '--wait', '--timeout=60s');
   t.equal(await getGreeting(), 'hello');
   const history: unknown = JSON.parse(await helm('history', 'shop', '-o', 'json'));
@@ -93,8 +93,8 @@ t.test('Helm installs, upgrades, rolls back, tests and uninstalls a chart', asyn
 });
 
 t.test('Kubernetes’ Python client lists, watches, runs commands, reads logs and applies', async (t) => {
-  const python = await pythonWithKubernetes();
-  const program = writeTempFile(
+  const python = await requirePythonClient();
+  const scriptPath = writeTempFile(
     'client.py',
     `
 import json
@@ -130,11 +130,11 @@ except client.ApiException as error:
     print('error', error.status, error.reason)
 `,
   );
-  const printed = await mustRun(python, [program], {
+  const output = await mustRun(python, [scriptPath], {
     env: { KUBECONFIG: cluster.kubeconfig },
     timeoutMs: 120_000,
   });
-  t.strictSame(printed.trim().split('\n'), [
+  t.strictSame(output.trim().split('\n'), [
     'watched 3',
     'listed 2 and more',
     'exec 42',

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import { testCluster } from '../src/cluster.js';
 import { echoManifest, echoUrl, untilPods, waitTimeoutMs } from '../src/echo.js';
-import { curl, podsBehind } from '../src/http.js';
+import { curl, findRespondingPods } from '../src/http.js';
 import { detectClusterIpHttpPort } from '../src/low-ports.js';
 import { until } from '../src/run.js';
 import { killComponent, underLoad } from '../src/under-load.js';
@@ -48,11 +48,11 @@ t.test('a Service distributes connections over its pods, at its ClusterIP and it
   await until('the Service answers', async () => (await curl(clusterIpUrl)).code === 200, {
     timeoutMs: waitTimeoutMs,
   });
-  t.strictSame(await podsBehind(clusterIpUrl, 12), podNames, 'ClusterIP');
+  t.strictSame(await findRespondingPods(clusterIpUrl, 12), podNames, 'ClusterIP');
   await until('the NodePort answers', async () => (await curl(echoUrl)).code === 200, {
     timeoutMs: waitTimeoutMs,
   });
-  t.strictSame(await podsBehind(echoUrl, 12), podNames, 'NodePort');
+  t.strictSame(await findRespondingPods(echoUrl, 12), podNames, 'NodePort');
 });
 
 t.test(
@@ -83,8 +83,8 @@ t.test('`kubelab trace` shows the messages between components', async (t) => {
     .map((line): { from: string; to: string; kind: string } => JSON.parse(line));
   t.equal(records.length, 5);
   t.ok(records.every((record) => record.from.startsWith('apiserver-') && record.to.startsWith('etcd-raft-')));
-  const raft = await cluster.kubelab('trace', '--kind', 'AppendEntries', '--limit', '1');
-  t.match(raft, /etcd-raft-\d > etcd-raft-\d\s+AppendEntries/);
+  const raftTrace = await cluster.kubelab('trace', '--kind', 'AppendEntries', '--limit', '1');
+  t.match(raftTrace, /etcd-raft-\d > etcd-raft-\d\s+AppendEntries/);
 });
 
 t.test('the state is the same after `kubelab down` and `kubelab up`', async (t) => {

@@ -8,15 +8,15 @@ import t, { type Test } from 'tap';
 import { isBrief } from '../src/brief.js';
 import { root, type TestCluster } from '../src/cluster.js';
 import { compatibilityCalls } from '../src/compatibility/calls.js';
-import { findLostFacts, recordedFacts } from '../src/compatibility/facts.js';
+import { findLostFacts, readRecordedFacts } from '../src/compatibility/facts.js';
 import { withSession } from '../src/compatibility/session.js';
 import { until } from '../src/run.js';
 
 await withSession(root, async ({ cluster, observe }) => {
   await t.test('released exit codes, routes, JSON fields and values are unchanged', async (t) => {
-    const recorded = recordedFacts('observed.json');
+    const factsByCommand = readRecordedFacts('observed.json');
     for (const call of compatibilityCalls.filter(({ isSlow }) => !(isSlow && isBrief))) {
-      const expectedFacts = recorded[call.line];
+      const expectedFacts = factsByCommand[call.line];
       t.strictSame(findLostFacts(expectedFacts, await observe(call, expectedFacts)), [], call.line);
     }
   });

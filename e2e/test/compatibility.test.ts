@@ -8,7 +8,7 @@ import t from 'tap';
 import { root } from '../src/cluster.js';
 import { compatibilityCalls } from '../src/compatibility/calls.js';
 import { collectDeclaredFacts } from '../src/compatibility/declared.js';
-import { fixturesFolder, jsonFacts, findLostFacts, recordedFacts, releaseFolders } from '../src/compatibility/facts.js';
+import { fixturesFolder, jsonFacts, findLostFacts, readRecordedFacts, listReleaseFolders } from '../src/compatibility/facts.js';
 import { run } from '../src/run.js';
 
 const scratch = mkdtempSync(join(tmpdir(), 'kubelab-compatibility-'));
@@ -33,13 +33,13 @@ function compareTypes({ released, current }: { readonly released: string; readon
 
 t.test('released commands, flags, defaults, names and scenario syntax still exist', async (t) => {
   const currentFacts = await collectDeclaredFacts(root);
-  for (const [subject, facts] of Object.entries(recordedFacts('declared.json'))) {
+  for (const [subject, facts] of Object.entries(readRecordedFacts('declared.json'))) {
     t.strictSame(findLostFacts(facts, currentFacts[subject]), [], subject);
   }
 });
 
 t.test('code for the released library types still compiles', async (t) => {
-  for (const folder of releaseFolders()) {
+  for (const folder of listReleaseFolders()) {
     const { code, stdout } = await compareTypes({ released: join(folder, 'types'), current: currentTypes });
     t.strictSame({ code, stdout }, { code: 0, stdout: '' });
   }
@@ -48,7 +48,7 @@ t.test('code for the released library types still compiles', async (t) => {
 t.test('compatibility.long.test.ts still makes every recorded call', async (t) => {
   t.strictSame(
     findLostFacts(
-      Object.keys(recordedFacts('observed.json')),
+      Object.keys(readRecordedFacts('observed.json')),
       compatibilityCalls.map(({ line }) => line),
     ),
     [],
@@ -59,13 +59,13 @@ t.test('a renamed or narrowed option is detected, and a new one passes', async (
   const modifiedTypes = join(scratch, 'types');
   cpSync(currentTypes, modifiedTypes, { recursive: true });
   const originalSource = readFileSync(join(modifiedTypes, 'options.d.ts'), 'utf8');
-  for (const [replacement, passes] of [
+  for (const [replacement, shouldCompile] of [
     ['ports?: number', false],
     ['port?: 1', false],
     ['more?: 1; port?: number', true],
   ] as const) {
     writeFileSync(join(modifiedTypes, 'options.d.ts'), originalSource.replace('port?: number', replacement));
-    t.equal((await compareTypes({ released: currentTypes, current: modifiedTypes })).code === 0, passes, replacement);
+    t.equal((await compareTypes({ released: currentTypes, current: modifiedTypes })).code === 0, shouldCompile, replacement);
   }
 });
 
@@ -92,7 +92,7 @@ t.test('a changed duration unit and an array item of the wrong type are detected
 
 t.test('each release since 0.14.1 is recorded before the changelog gets another section', async (t) => {
   const sections: string[] = readFileSync(join(root, 'CHANGELOG.md'), 'utf8').match(/(?<=^## )\S+/gm) ?? [];
-  const required = ['0.13.0', '0.14.1', ...sections.slice(1, sections.indexOf('0.14.1'))];
-  const recorded = releaseFolders().map((folder) => readFileSync(join(folder, 'version'), 'utf8').trim());
-  t.strictSame(findLostFacts(required, recorded), [], 'see e2e/fixtures/compatibility/README.md');
+  const requiredVersions = ['0.13.0', '0.14.1', ...sections.slice(1, sections.indexOf('0.14.1'))];
+  const recordedVersions = listReleaseFolders().map((folder) => readFileSync(join(folder, 'version'), 'utf8').trim());
+  t.strictSame(findLostFacts(requiredVersions, recordedVersions), [], 'see e2e/fixtures/compatibility/README.md');
 });

@@ -107,9 +107,9 @@ t.test('deployment, statefulset, daemonset, job and cronjob', async (t) => {
   );
 
   await t.test('the cron job ran', async (t) => {
-    const ran = async () =>
+    const hasSucceeded = async () =>
       (await kubectl('get', 'cronjob', 'tick', '-o=jsonpath={.status.lastSuccessfulTime}')) !== '';
-    await until('the cron job has succeeded', ran, waitOptions);
+    await until('the cron job has succeeded', hasSucceeded, waitOptions);
     t.pass('the cron job has succeeded');
   });
 });

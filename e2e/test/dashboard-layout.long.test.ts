@@ -30,7 +30,7 @@ t.teardown(async () => {
   site.close();
 });
 
-const press = (name: string) => page.getByRole('button', { name, exact: true }).first().click();
+const clickButton = (name: string) => page.getByRole('button', { name, exact: true }).first().click();
 const waitForVisible = (selector: string) => page.locator(selector).first().waitFor();
 const checkedViews = new Set<string>();
 
@@ -70,12 +70,12 @@ async function findLayoutProblems(name: string): Promise<string[]> {
 
 t.test('the topology keeps a failure visible while a client repeats a change', waitOptions, async (t) => {
   await page.goto(`${site.url}#/?seed=1`);
-  await press('Terminal');
+  await clickButton('Terminal');
   const deployCommand = (name: string, image: string) =>
     `kubectl create deployment ${name} --image=${image} --replicas=3; kubectl expose deployment ${name} --port=80`;
   await runInTerminal(`${deployCommand('web', 'nginx')}; kubectl rollout status deployment/web; curl web`);
   await runInTerminal(`${deployCommand('payment-gateway', 'kubelab/missing')}; kubectl create configmap tick`);
-  await press('Kill the leader');
+  await clickButton('Kill the leader');
   await page.locator('.happenings li', { hasText: 'is back after' }).waitFor();
   await runInTerminal('for n in 1 2 3 4; do kubectl label --overwrite configmap tick n=$n; done; curl payment-gateway');
   await page.locator('.happenings li', { hasText: 'changed ConfigMap default/tick4 times' }).waitFor();
@@ -85,9 +85,9 @@ t.test('the topology keeps a failure visible while a client repeats a change', w
   await page.getByLabel('Speed').selectOption('60');
   await page.getByRole('timer').filter({ hasNotText: /^0:/ }).waitFor();
   // A paused cluster still serves reads, and the views stop changing.
-  await press('Pause');
+  await clickButton('Pause');
   t.strictSame(await findLayoutProblems('terminal'), []);
-  await press('Hide');
+  await clickButton('Hide');
   t.strictSame(await findLayoutProblems('topology'), []);
 });
 
@@ -121,7 +121,7 @@ t.test('the text of every view is readable', waitOptions, async (t) => {
   await page.getByRole('link', { name: 'create Deployment default/web' }).click();
   await waitForVisible('.tree-span');
   t.strictSame(await findLayoutProblems('trace'), [], 'trace');
-  await press('Sequence');
+  await clickButton('Sequence');
   await waitForVisible('.sequence-label');
   t.strictSame(await findLayoutProblems('sequence'), [], 'sequence');
   await openView('/objects/pods', '.o-grid-row');
@@ -146,9 +146,9 @@ t.test('an election shows timers, votes and logs', waitOptions, async (t) => {
   await openView('/start/4', '.guide ~ main .pod');
   t.strictSame(await findLayoutProblems('first-steps'), [], 'first steps');
   await openView('/start/10', '.elector-leader');
-  await press('Kill the leader, and stop time');
+  await clickButton('Kill the leader, and stop time');
   const stepDescription = page.locator('.stepper[aria-busy=false] .stepper-words');
-  while (!(await stepDescription.textContent())?.includes('RequestVoteReply')) await press('Deliver it');
+  while (!(await stepDescription.textContent())?.includes('RequestVoteReply')) await clickButton('Deliver it');
   await page.locator('.elector-candidate .vote-granted').nth(1).waitFor();
   await waitForVisible('.elector-down');
   t.match(await page.locator('.elector:not(.elector-down) .elector-timer').allTextContents(), [

@@ -234,9 +234,9 @@ t.test(
 
 t.test('users who cannot list namespaces can type a namespace name', { timeout: 150_000 }, async (t) => {
   const { page, open: navigate } = currentDashboard();
-  const refuse = (route: Route) =>
+  const respondForbidden = (route: Route) =>
     route.fulfill({ status: 403, json: { message: 'namespaces is forbidden' } });
-  await page.route('**/api/v1/namespaces', refuse);
+  await page.route('**/api/v1/namespaces', respondForbidden);
   await navigate('#/workloads');
   const namespaceInput = page.getByRole('textbox', { name: 'Namespace' });
   await namespaceInput.fill('crowd');
@@ -248,7 +248,7 @@ t.test('users who cannot list namespaces can type a namespace name', { timeout: 
   await page.waitForURL(/ns=crowd/);
   await page.locator('[data-workload="Deployment/crowd/crowd"]').waitFor();
   t.equal(await page.locator('[data-workload^="Deployment/default"]').count(), 0);
-  await page.unroute('**/api/v1/namespaces', refuse);
+  await page.unroute('**/api/v1/namespaces', respondForbidden);
 });
 
 t.test('deletions need a confirmation, and missing objects are reported', { timeout: 150_000 }, async (t) => {

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { testCluster } from '../src/cluster.js';
-import { readyPods } from '../src/echo.js';
+import { listReadyPods } from '../src/echo.js';
 import { until } from '../src/run.js';
 import { expectNoFailures, type ServiceLoad, serviceLoad } from '../src/service-load.js';
 
@@ -59,7 +59,7 @@ let urls: readonly string[] = [];
 let load: ServiceLoad;
 
 async function listReadyPodNodes(): Promise<string[]> {
-  return (await readyPods(cluster.kubectl(), 'web')).map(({ node }) => node);
+  return (await listReadyPods(cluster.kubectl(), 'web')).map(({ node }) => node);
 }
 
 t.before(async () => {

@@ -7,7 +7,7 @@ import { curl } from '../src/http.js';
 import { sleep } from '../src/run.js';
 
 /** After SIGTERM, the echo server exits once it has received no request for this long. */
-const quietMs = 1_000;
+const idleTimeoutMs = 1_000;
 
 t.test('kubelab/echo serves after SIGTERM until requests stop arriving', async (t) => {
   const server = spawn(process.execPath, [join(root, 'images/kubelab/echo/server.mjs')], {
@@ -20,7 +20,7 @@ t.test('kubelab/echo serves after SIGTERM until requests stop arriving', async (
   await curl(url, 10_000);
 
   let servedMs = performance.now();
-  const deadlineMs = servedMs + 2 * quietMs;
+  const deadlineMs = servedMs + 2 * idleTimeoutMs;
   server.kill('SIGTERM');
   let failedAfterMs = Number.POSITIVE_INFINITY;
   while (performance.now() < deadlineMs) {
@@ -35,7 +35,7 @@ t.test('kubelab/echo serves after SIGTERM until requests stop arriving', async (
   // On a busy machine, this client can pause for so long that the server correctly exits. A failure after a
   // long pause is therefore allowed.
   t.ok(
-    failedAfterMs >= quietMs / 2,
+    failedAfterMs >= idleTimeoutMs / 2,
     `no request fails soon after a successful request (${failedAfterMs} ms)`,
   );
   t.strictSame(await exited, [0, null]);

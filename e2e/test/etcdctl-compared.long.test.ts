@@ -250,7 +250,7 @@ t.test('members', async (t) => {
  * passwordless user, and when a non-root user runs maintenance. kubelab returns the API's errors instead.
  */
 t.test('users, roles, permissions', async (t) => {
-  const root = '--user root:secret';
+  const rootUserFlag = '--user root:secret';
   await assertSameResults(t, [
     commandLine('auth disable'),
     commandLine('user add root:secret'),
@@ -304,13 +304,13 @@ t.test('users, roles, permissions', async (t) => {
     { args: ['--user', 'reader:word', 'txn'], input: '\nget open/a\n\n\n' },
     commandLine('--user reader:word lease grant 600'),
     commandLine('--user reader:word lease revoke LEASE1'),
-    commandLine(`${root} user revoke-role root root`),
-    commandLine(`${root} user delete root`),
-    commandLine(`${root} role delete root`),
-    commandLine(`${root} user list`),
-    commandLine(`${root} user delete reader`),
-    commandLine(`${root} role delete reads`),
-    commandLine(`${root} auth disable`),
+    commandLine(`${rootUserFlag} user revoke-role root root`),
+    commandLine(`${rootUserFlag} user delete root`),
+    commandLine(`${rootUserFlag} role delete root`),
+    commandLine(`${rootUserFlag} user list`),
+    commandLine(`${rootUserFlag} user delete reader`),
+    commandLine(`${rootUserFlag} role delete reads`),
+    commandLine(`${rootUserFlag} auth disable`),
     commandLine('auth disable'),
     commandLine('user list'),
     commandLine('role list'),

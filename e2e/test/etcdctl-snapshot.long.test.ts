@@ -89,10 +89,10 @@ async function writeTestData(store: StoreProcess): Promise<TestData> {
   await etcdctl('del', 'deleted');
   await etcdctl('put', 'leased', 'on a lease', `--lease=${lease}`);
   await etcdctl.withInput('x'.repeat(1_200_000), 'put', 'large');
-  const puts = (firstIndex: number) =>
+  const putLines = (firstIndex: number) =>
     Array.from({ length: 100 }, (_, index) => `put many/${firstIndex + index} ${'v'.repeat(40)}`);
   for (let firstIndex = 0; firstIndex < 1_000; firstIndex += 100)
-    await etcdctl.withInput(`\n${puts(firstIndex).join('\n')}\n\n\n`, 'txn');
+    await etcdctl.withInput(`\n${putLines(firstIndex).join('\n')}\n\n\n`, 'txn');
   await etcdctl('put', 'gone', 'after');
   await etcdctl('compaction', `${await revisionOf(store)}`, '--physical');
   await etcdctl('put', 'changed', 'first');
@@ -171,14 +171,14 @@ t.test('etcdctl and etcd can use a snapshot that kubelab saved', async (t) => {
   t.match(stdout, /^restored revision \d+ for again/);
   t.equal(stderr, '');
   await t.rejects(restoreMember({ ...restoreOptions, snapshot: tempPath('own.db') }), /has a member in it already/);
-  const restored = await stopAtTeardown(startMember(restoreOptions));
-  await restored.etcdctl('snapshot', 'save', tempPath('again.db'));
+  const restoredMember = await stopAtTeardown(startMember(restoreOptions));
+  await restoredMember.etcdctl('snapshot', 'save', tempPath('again.db'));
   t.match(await statusOf(tempPath('again.db')), { revision: status.revision, totalKey: status.totalKey });
-  await verifyTestData(t, restored, testData);
-  await enableAuth(restored);
-  const reader = ['--user', 'reader:word'];
-  t.equal(await restored.etcdctl(...reader, 'put', 'open/a', '1'), 'OK\n', 'passwords are kept');
-  t.match((await restored.etcdctl.result(...reader, 'put', 'closed', '1')).stderr, /permission denied/);
+  await verifyTestData(t, restoredMember, testData);
+  await enableAuth(restoredMember);
+  const readerFlags = ['--user', 'reader:word'];
+  t.equal(await restoredMember.etcdctl(...readerFlags, 'put', 'open/a', '1'), 'OK\n', 'passwords are kept');
+  t.match((await restoredMember.etcdctl.result(...readerFlags, 'put', 'closed', '1')).stderr, /permission denied/);
 });
 
 t.test('kubelab can use a snapshot that etcd saved', async (t) => {
@@ -187,10 +187,10 @@ t.test('kubelab can use a snapshot that etcd saved', async (t) => {
   const testData = await writeTestData(etcd);
   await etcd.etcdctl('snapshot', 'save', tempPath('real.db'));
   await etcd.stop();
-  const restored = await memberOptions('restored');
-  const { stderr } = await restoreMember({ ...restored, snapshot: tempPath('real.db') });
+  const restoreOptions = await memberOptions('restored');
+  const { stderr } = await restoreMember({ ...restoreOptions, snapshot: tempPath('real.db') });
   t.match(stderr, /passwords of these users were hashed by etcd and do not work here.*: reader\n/);
-  const kubelabMember = await stopAtTeardown(startMember(restored));
+  const kubelabMember = await stopAtTeardown(startMember(restoreOptions));
   await verifyTestData(t, kubelabMember, testData);
   await kubelabMember.etcdctl.withInput('other\nother\n', 'user', 'passwd', 'reader', '--interactive=false');
   await enableAuth(kubelabMember);
@@ -238,8 +238,8 @@ t.test('a snapshot of an empty store is valid', async (t) => {
   const kubelabMember = await stopAtTeardown(startMember(await memberOptions('empty')));
   await kubelabMember.etcdctl('snapshot', 'save', tempPath('empty.db'));
   t.equal((await statusOf(tempPath('empty.db'))).revision, 0, 'as in etcd, the revision is 0 without keys');
-  const restored = await memberOptions('empty-again');
-  const { stdout } = await restoreMember({ ...restored, snapshot: tempPath('empty.db') });
+  const restoreOptions = await memberOptions('empty-again');
+  const { stdout } = await restoreMember({ ...restoreOptions, snapshot: tempPath('empty.db') });
   t.match(stdout, /^restored revision 1 /);
 });
 

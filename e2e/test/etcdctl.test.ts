@@ -119,10 +119,10 @@ t.test('watch: from a revision, by prefix, with previous values', async (t) => {
 t.test('interactive watch: several on one stream, progress, invalid commands', async (t) => {
   const commands = 'watch i/\\nbogus\\nwatch i/a i/z\\nprogress\\n';
   // Repeat the put, because it is not known when the watches have started.
-  const puts = 'for at in 1 2 3 4 5; do sleep 1; etcdctl put i/b now >/dev/null; done';
+  const putLoop = 'for at in 1 2 3 4 5; do sleep 1; etcdctl put i/b now >/dev/null; done';
   const { stdout, stderr } = await run(
     'sh',
-    ['-c', `(printf '${commands}'; ${puts}; sleep 0.5) | etcdctl watch --interactive`],
+    ['-c', `(printf '${commands}'; ${putLoop}; sleep 0.5) | etcdctl watch --interactive`],
     { env: etcdctl.environment },
   );
   t.match(stdout, /^(progress notify: \d+\n)+(PUT\ni\/b\nnow\n)+$/);
@@ -324,17 +324,17 @@ t.test('users, roles, permissions on ranges', async (t) => {
   await etcdctl('put', 'open/a', '1');
   t.match(await etcdctl('auth', 'enable'), /Authentication Enabled/);
   try {
-    const reader = ['--user', 'reader:word'];
-    t.equal(await etcdctl(...reader, 'get', 'open/a', '--print-value-only'), '1\n');
-    t.match((await etcdctl.result(...reader, 'put', 'open/a', '2')).stderr, /permission denied/);
-    t.match((await etcdctl.result(...reader, 'get', 'closed')).stderr, /permission denied/);
+    const readerFlags = ['--user', 'reader:word'];
+    t.equal(await etcdctl(...readerFlags, 'get', 'open/a', '--print-value-only'), '1\n');
+    t.match((await etcdctl.result(...readerFlags, 'put', 'open/a', '2')).stderr, /permission denied/);
+    t.match((await etcdctl.result(...readerFlags, 'get', 'closed')).stderr, /permission denied/);
     t.match(
       (await etcdctl.result('--user', 'reader:wrong', 'get', 'open/a')).stderr,
       /authentication failed, invalid user ID or password/,
     );
-    const root = ['--user', 'root:secret'];
-    t.match(await etcdctl(...root, 'role', 'get', 'reads'), /\[open\/, open0\) \(prefix open\/\)/);
-    t.match(await etcdctl(...root, 'user', 'get', 'reader'), /Roles: reads/);
+    const rootFlags = ['--user', 'root:secret'];
+    t.match(await etcdctl(...rootFlags, 'role', 'get', 'reads'), /\[open\/, open0\) \(prefix open\/\)/);
+    t.match(await etcdctl(...rootFlags, 'user', 'get', 'reader'), /Roles: reads/);
   } finally {
     await etcdctl('--user', 'root:secret', 'auth', 'disable');
   }

@@ -63,8 +63,8 @@ t.test('a set-up that fails is undone', options, async (t) => {
     code: 1,
     output: /could not be set up: line 17/,
   });
-  const repair = 'patch: { object: deployment/web, merge: { spec: { replicas: 2 } } }';
-  t.match(await startCustom(repair, 'wait: deployment web runs 2'), { code: 1, output: /already passes/ });
+  const repairStep = 'patch: { object: deployment/web, merge: { spec: { replicas: 2 } } }';
+  t.match(await startCustom(repairStep, 'wait: deployment web runs 2'), { code: 1, output: /already passes/ });
   t.match(await runCommand('kubelab exercise start wrong-terminal'), { code: 1, output: /your own machine/ });
   t.notMatch(await mustSucceed('kubectl get namespaces'), /exercise/);
 });

@@ -9,9 +9,9 @@ import { checkContract } from '../src/fault-contract/on-processes.js';
 import { withContractTable } from '../src/fault-contract/table.js';
 
 t.test('the table of fault effects in the manual is up to date', async (t) => {
-  const page = readFileSync(join(root, 'docs/faults/nodes-and-pods.md'), 'utf8');
-  t.match(page, '| `power-off node-2` |');
-  t.equal(page, withContractTable(page), "run 'npm run generate'");
+  const manualText = readFileSync(join(root, 'docs/faults/nodes-and-pods.md'), 'utf8');
+  t.match(manualText, '| `power-off node-2` |');
+  t.equal(manualText, withContractTable(manualText), "run 'npm run generate'");
 });
 
 t.test('faults have the documented effect in the userspace proxy mode', (t) =>

@@ -44,7 +44,7 @@ async function visit(url: string, width = 1280): Promise<Page> {
 
 const page = await visit(site.url);
 const prompt = page.getByLabel('Command', { exact: true });
-const press = (name: string) => page.getByRole('button', { name, exact: true }).click();
+const clickButton = (name: string) => page.getByRole('button', { name, exact: true }).click();
 const outputOf = (command: string) =>
   page.locator('.transcript-run[data-code]', { hasText: command }).last().locator('pre').textContent();
 const stepperTextOf = (tab: Page) =>
@@ -59,7 +59,7 @@ async function clickCommands(tab: Page): Promise<void> {
 }
 
 async function goToNextSlide(title: string): Promise<void> {
-  await press('Next');
+  await clickButton('Next');
   await page.locator('.slide h2', { hasText: title }).waitFor();
 }
 
@@ -128,15 +128,15 @@ t.test('the leader is killed, and nothing is lost', waitOptions, async (t) => {
 });
 
 t.test('a shared link opens the election at the same message on a small screen', waitOptions, async (t) => {
-  await press('Next');
-  await press('Kill the leader, and stop time');
+  await clickButton('Next');
+  await clickButton('Kill the leader, and stop time');
   await page.locator('.election-message span', { hasText: 'PreVote' }).waitFor();
-  await press('Drop it');
+  await clickButton('Drop it');
   await page.locator('.stepper-passed', { hasText: 'dropped' }).waitFor();
   const stepperText = await stepperTextOf(page);
-  await press('Copy a link');
+  await clickButton('Copy a link');
   const otherPage = await visit(await page.getByLabel('The link').inputValue(), 390);
-  await press('Close');
+  await clickButton('Close');
   await otherPage.getByRole('button', { name: 'Deliver it' }).waitFor();
   t.equal(await stepperTextOf(otherPage), stepperText);
   t.equal(await otherPage.getByRole('timer').textContent(), await page.getByRole('timer').textContent());
@@ -152,44 +152,44 @@ t.test('a shared link opens the election at the same message on a small screen',
 });
 
 t.test('the user steps through the election message by message', waitOptions, async (t) => {
-  const pageTexts = [await stepperTextOf(page)];
-  while (pageTexts.length < messagesMax && !pageTexts.at(-1)?.includes('is over')) {
+  const stepperTexts = [await stepperTextOf(page)];
+  while (stepperTexts.length < messagesMax && !stepperTexts.at(-1)?.includes('is over')) {
     await page.keyboard.press('n');
-    pageTexts.push(await stepperTextOf(page));
+    stepperTexts.push(await stepperTextOf(page));
   }
-  t.match(pageTexts.join('\n'), /for its vote.* votes for .*The leader .*The election is over/s);
+  t.match(stepperTexts.join('\n'), /for its vote.* votes for .*The leader .*The election is over/s);
 });
 
 t.test('an exercise is repaired with a hint and kubectl edit', waitOptions, async (t) => {
   await page.getByLabel('Speed').selectOption('3');
   await goToNextSlide('The whole cluster');
-  await press('Copy a link to this moment');
+  await clickButton('Copy a link to this moment');
   t.match(await page.getByLabel('The link').inputValue(), 'moment=');
-  await press('Close');
+  await clickButton('Close');
   await clickCommands(page);
   await page.getByRole('link', { name: 'The shop does not start' }).click();
-  await press('Start the exercise');
-  await press('Hint (3)');
+  await clickButton('Start the exercise');
+  await clickButton('Hint (3)');
   await page.getByLabel('Speed').selectOption('1');
   t.match(await page.locator('.exercise-hint').textContent(), 'get pods');
   await runCommand('kubectl -n exercise edit deployment web');
   const manifestEditor = page.getByLabel('Manifest');
   await manifestEditor.fill((await manifestEditor.inputValue()).replaceAll('kubelab/ap:1', 'kubelab/app:1'));
-  await press('Save and close');
+  await clickButton('Save and close');
   await runCommand('kubectl -n exercise rollout status deployment/web');
   t.match(await outputOf('exercise rollout status'), 'successfully rolled out');
-  await press('Check');
+  await clickButton('Check');
   t.match(await page.locator('.exercise-check').textContent(), /^Solved/);
 });
 
 t.test('rewinding the last command uses a spare worker, and keeps the slide open', waitOptions, async (t) => {
   await runCommand('kubectl -n exercise delete deployment web');
   await outputOf('exercise delete');
-  await press('Rewind');
+  await clickButton('Rewind');
   await page.getByRole('button', { name: 'Rewind to' }).click();
   await page.getByRole('dialog').waitFor({ state: 'detached' });
   t.ok(await page.locator('.slide').isVisible());
-  await press('Resume');
+  await clickButton('Resume');
   t.equal(await page.evaluate('usesSpare'), true);
   await runCommand('kubectl -n exercise get deployment web');
   t.match(await outputOf('exercise get'), /web +2\/2/);
@@ -197,7 +197,7 @@ t.test('rewinding the last command uses a spare worker, and keeps the slide open
 
 t.test('a rewind undoes commands, but solved exercises stay solved', waitOptions, async (t) => {
   await page.getByRole('link', { name: '‹ Exercises' }).click();
-  await press('Rewind');
+  await clickButton('Rewind');
   await page.locator('.rewind-inputs button', { hasText: '-o yaml' }).click();
   await page.getByRole('button', { name: 'Rewind to' }).click();
   await page.locator('.time-bar-paused').waitFor();
@@ -212,7 +212,7 @@ t.test(
   async (t) => {
     await page.goto(`${site.url}#/course/13-raft/3`);
     await page.waitForURL(/#\/raft/);
-    await press('Kill the leader, and stop time');
+    await clickButton('Kill the leader, and stop time');
     await page.locator('.stepper-words', { hasText: 'PreVote' }).waitFor();
     await page.goto(`${site.url}#/course/03-store/3`);
     await page.locator('.term').first().click();

@@ -13,7 +13,7 @@ skipFileIf(missingPrograms('etcdctl'));
  * (docs/architecture.md, "State on disk"). Every later version must be able to open this data. Never change
  * the fixture. It holds an etcd member's data at revision 28, with 24 keys under `key/`.
  */
-const released = join(root, 'e2e/fixtures/format-1');
+const fixtureFolder = join(root, 'e2e/fixtures/format-1');
 const scratch = mkdtempSync(join(tmpdir(), 'kubelab-format-1-'));
 t.teardown(() => rmSync(scratch, { recursive: true, force: true }));
 
@@ -23,7 +23,7 @@ for (const [folder, backend] of [
 ] as const)
   t.test(`a member's data is complete after opening: --backend ${backend}`, async (t) => {
     const dataDirectory = join(scratch, folder);
-    cpSync(join(released, folder), dataDirectory, { recursive: true });
+    cpSync(join(fixtureFolder, folder), dataDirectory, { recursive: true });
     const startFixtureMember = async () =>
       startMember({
         name: 'etcd-raft-0',

@@ -13,16 +13,16 @@ const successesMs = Array.from({ length: 100 }, (_, index) => index * 200).filte
 );
 
 /** Returns the problems found in a timeline that reports `state` from second 5 until `toMs`. */
-function problemsOf(state: StateInterval['state'], toMs: number): readonly string[] {
+function findProblems(state: StateInterval['state'], toMs: number): readonly string[] {
   const client = { target: 'api', connections: 'new', periodMs: 200, timeoutMs: 2_000, successesMs } as const;
   const timeline = { target: 'api', intervals: [{ state, fromMs: 5_000, toMs, evidence: [] }] };
   return compareWithClient(client, [timeline], { fromMs: 0, toMs: 20_000 }).problems;
 }
 
 t.test('`judge` rejects timelines that hide an outage or misreport its duration', async (t) => {
-  t.strictSame(problemsOf('down', 15_500), []);
-  t.strictSame(problemsOf('not-observed', 15_000), []);
-  t.strictSame(problemsOf('up', 15_000), ['9800 ms of the outage are reported as up, and 0 ms not at all']);
-  t.strictSame(problemsOf('down', 12_000), ['0 ms of the outage are reported as up, and 2900 ms not at all']);
-  t.strictSame(problemsOf('down', 18_000), ['3200 ms are reported as down while the client was served']);
+  t.strictSame(findProblems('down', 15_500), []);
+  t.strictSame(findProblems('not-observed', 15_000), []);
+  t.strictSame(findProblems('up', 15_000), ['9800 ms of the outage are reported as up, and 0 ms not at all']);
+  t.strictSame(findProblems('down', 12_000), ['0 ms of the outage are reported as up, and 2900 ms not at all']);
+  t.strictSame(findProblems('down', 18_000), ['3200 ms are reported as down while the client was served']);
 });

@@ -11,7 +11,7 @@ import { until } from '../src/run.js';
  * dashboard.
  */
 const cluster = testCluster({ port: 24_043, nodes: 1 });
-const recording = join(cluster.dataDirectory, 'kill.ndjson');
+const recordingPath = join(cluster.dataDirectory, 'kill.ndjson');
 const saved = join(cluster.dataDirectory, 'incident.html');
 const waitOptions = { timeoutMs: 60_000 };
 let incidentId = '';
@@ -21,7 +21,7 @@ t.teardown(() => cluster.remove());
 
 t.test('`kill`, `chaos report`, `incidents --follow` and a recording show the same election', async (t) => {
   await cluster.up();
-  const recorder = cluster.kubelabInBackground('trace', 'record', recording);
+  const recorder = cluster.kubelabInBackground('trace', 'record', recordingPath);
   const followCommand = cluster.kubelabInBackground('incidents', '--follow');
   t.teardown(() => Promise.all([recorder.stop(), followCommand.stop()]));
   await until(
@@ -44,7 +44,7 @@ t.test('`kill`, `chaos report`, `incidents --follow` and a recording show the sa
     waitOptions,
   );
   await recorder.interrupt();
-  t.match(readFileSync(recording, 'utf8'), `"note":"incident ${incidentId}: supervisor kills ${victim}`);
+  t.match(readFileSync(recordingPath, 'utf8'), `"note":"incident ${incidentId}: supervisor kills ${victim}`);
 });
 
 t.test('the incident is listed, printed and saved', async (t) => {

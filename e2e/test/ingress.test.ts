@@ -29,7 +29,7 @@ interface Ports {
   readonly https: number;
 }
 
-let ports: Ports;
+let ingressPorts: Ports;
 
 t.before(async () => {
   await cluster.up();
@@ -55,7 +55,7 @@ t.before(async () => {
       rules: [{ host: 'other.example.com', http: { paths: [pathRule('/', 'web')] } }],
     }),
   );
-  ports = await until('the controller has its ports', findPorts, { timeoutMs: 20_000 });
+  ingressPorts = await until('the controller has its ports', findPorts, { timeoutMs: 20_000 });
 });
 
 async function findPorts(): Promise<Ports | false> {
@@ -106,7 +106,7 @@ interface HttpResult {
 
 function getThroughIngress(host: string, url = '/', headers: IncomingHttpHeaders = {}): Promise<HttpResult> {
   return new Promise((resolve, reject) => {
-    const options = { host: '127.0.0.1', port: ports.http, path: url, headers: { ...headers, host } };
+    const options = { host: '127.0.0.1', port: ingressPorts.http, path: url, headers: { ...headers, host } };
     const clientRequest = request(options, async (response) => {
       const chunks = await response.toArray();
       resolve({ code: response.statusCode, text: Buffer.concat(chunks).toString() });
@@ -144,9 +144,9 @@ t.test('a TLS Secret that is created later is used for its host', async (t) => {
   const skip = missingPrograms('openssl');
   if (skip !== undefined) return void t.pass(t.name, { skip });
   const pathTo = (name: string) => join(cluster.directory, name);
-  const pair = ['-keyout', pathTo('tls.key'), '-out', pathTo('tls.crt')];
+  const outputFlags = ['-keyout', pathTo('tls.key'), '-out', pathTo('tls.crt')];
   const curveFlags = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes'];
-  await mustRun('openssl', ['req', '-x509', ...curveFlags, ...pair, '-days', '1', '-subj', '/CN=web.example.com']);
+  await mustRun('openssl', ['req', '-x509', ...curveFlags, ...outputFlags, '-days', '1', '-subj', '/CN=web.example.com']);
   await cluster.kubectl()(
     'create',
     'secret',
@@ -160,7 +160,7 @@ t.test('a TLS Secret that is created later is used for its host', async (t) => {
     new Promise<string | false>((resolve) => {
       const options = {
         host: '127.0.0.1',
-        port: ports.https,
+        port: ingressPorts.https,
         servername: 'web.example.com',
         ca,
         agent: false,
@@ -182,7 +182,7 @@ t.test('a TLS Secret that is created later is used for its host', async (t) => {
 t.test('WebSockets are forwarded', async (t) => {
   const headers = { host: 'web.example.com', connection: 'Upgrade', upgrade: 'websocket' };
   const echoedText = await new Promise<string>((resolve, reject) => {
-    const clientRequest = request({ host: '127.0.0.1', port: ports.http, headers });
+    const clientRequest = request({ host: '127.0.0.1', port: ingressPorts.http, headers });
     clientRequest.on('upgrade', (_response, socket) => {
       socket.once('data', (data) => {
         socket.destroy();
@@ -206,16 +206,16 @@ t.test('a LoadBalancer Service is served at its address, and follows changes of 
     (await kubectl('get', 'service', 'balancer', '-o=jsonpath={.status.loadBalancer.ingress[0].ip}')) ||
     false;
   const host = await until('the Service has an address', getExternalIp, { timeoutMs: 20_000 });
-  const responds = (servicePort: number) => async () => (await fetch(`http://${host}:${servicePort}/`)).ok;
-  t.ok(await until('the first port is served', responds(18_181), { timeoutMs: 10_000 }));
+  const portProbe = (servicePort: number) => async () => (await fetch(`http://${host}:${servicePort}/`)).ok;
+  t.ok(await until('the first port is served', portProbe(18_181), { timeoutMs: 10_000 }));
   await apply(buildLoadBalancer(18_182));
-  t.ok(await until('the new port is served', responds(18_182), { timeoutMs: 10_000 }));
+  t.ok(await until('the new port is served', portProbe(18_182), { timeoutMs: 10_000 }));
   t.equal(await getExternalIp(), host);
 });
 
 t.test('a NetworkPolicy decides whether the ingress controller reaches a pod', async (t) => {
   const kubectl = cluster.kubectl();
-  const policy = (rules: readonly object[]) => ({
+  const buildPolicy = (rules: readonly object[]) => ({
     apiVersion: 'networking.k8s.io/v1',
     kind: 'NetworkPolicy',
     metadata: metadataFor('web'),
@@ -235,14 +235,14 @@ t.test('a NetworkPolicy decides whether the ingress controller reaches a pod', a
     until(`the answer is ${statusCode}`, async () => (await getThroughIngress('web.example.com')).code === statusCode, {
       timeoutMs: 10_000,
     });
-  await apply(policy([]));
+  await apply(buildPolicy([]));
   await waitForStatus(502);
   t.match((await getThroughIngress('web.example.com')).text, /a NetworkPolicy forbids connections from the ingress/);
   const controllerPeer = {
     namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'kube-system' } },
     podSelector: { matchLabels: { 'app.kubernetes.io/name': 'kubelab-ingress' } },
   };
-  await apply(policy([{ from: [controllerPeer] }]));
+  await apply(buildPolicy([{ from: [controllerPeer] }]));
   await waitForStatus(200);
   await kubectl('delete', 'networkpolicy/web', 'pod/web', '--wait=false');
 });

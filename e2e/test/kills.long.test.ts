@@ -1,7 +1,7 @@
 import t from 'tap';
 import { testCluster } from '../src/cluster.js';
-import { echoManifest, echoUrl, readyPods, untilPods, waitTimeoutMs } from '../src/echo.js';
-import { curl, podsBehind } from '../src/http.js';
+import { echoManifest, echoUrl, listReadyPods, untilPods, waitTimeoutMs } from '../src/echo.js';
+import { curl, findRespondingPods } from '../src/http.js';
 import {
   listIncidents,
   mainStepKindsOf,
@@ -100,7 +100,7 @@ t.test('pods keep running when their kubelet is killed, and the restarted kubele
   const podsBefore = await untilPods(kubectl, 3);
   const node = podsBefore[0]?.node ?? 'node-1';
   await killComponent(cluster, node);
-  t.ok((await podsBehind(echoUrl, 9)).size === 3, 'all pods respond while their kubelet is gone');
+  t.ok((await findRespondingPods(echoUrl, 9)).size === 3, 'all pods respond while their kubelet is gone');
   await cluster.untilReady();
   await sleep(2_000);
   const podsAfter = await kubectl.json('get', 'pods', '-l', 'app=echo');
@@ -111,7 +111,7 @@ t.test('pods keep running when their kubelet is killed, and the restarted kubele
     'no container was started again',
   );
   t.strictSame(
-    new Set((await readyPods(kubectl)).map((pod) => pod.uid)),
+    new Set((await listReadyPods(kubectl)).map((pod) => pod.uid)),
     new Set(podsBefore.map((pod) => pod.uid)),
   );
 });
@@ -120,8 +120,8 @@ t.test('a container restarts after its process is killed', async (t) => {
   const kubectl = cluster.kubectl();
   const [pod] = await untilPods(kubectl, 3);
   const { body } = await curl(`http://${pod?.ip}:8080/`);
-  const parsed: { pid: number } = JSON.parse(body);
-  process.kill(parsed.pid, 'SIGKILL');
+  const echoResponse: { pid: number } = JSON.parse(body);
+  process.kill(echoResponse.pid, 'SIGKILL');
   await until(
     'the container was restarted',
     async () =>
@@ -143,7 +143,7 @@ t.test('pods of a node that goes down move to the other node', async (t) => {
   await cluster.kubelab('kill', node, '--whole-node');
   await until(
     'three pods run on the other node',
-    async () => (await readyPods(kubectl)).filter((pod) => pod.node !== node).length === 3,
+    async () => (await listReadyPods(kubectl)).filter((pod) => pod.node !== node).length === 3,
     { timeoutMs: 120_000 },
   );
   await until('the Service answers', async () => (await curl(echoUrl)).code === 200, {

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { skipFileIf } from '@kubelab/world/needs';
 import t from 'tap';
-import { writeClusterIpEcho, readyPods, untilPods, waitTimeoutMs } from '../src/echo.js';
+import { writeClusterIpEcho, listReadyPods, untilPods, waitTimeoutMs } from '../src/echo.js';
 import { embeddedCluster } from '../src/embedded-cluster.js';
 import { createKubectl, type Kubectl, kubectlsToTest, missingKubectl } from '../src/kubectl.js';
 import { until } from '../src/run.js';
@@ -48,7 +48,7 @@ t.test('kubectl manages the example from start to end', async (t) => {
       );
       await watch.stop();
       await kubectl('delete', '-f', manifest);
-      await until('the pods are gone', async () => (await readyPods(kubectl)).length === 0, {
+      await until('the pods are gone', async () => (await listReadyPods(kubectl)).length === 0, {
         timeoutMs: waitTimeoutMs,
       });
     });
@@ -79,10 +79,10 @@ current-context: x
 t.test('a token of kubectl create token is valid until its account is deleted', async (t) => {
   const adminKubectl = cluster.kubectl();
   await adminKubectl('create', 'serviceaccount', 'robot');
-  const robot = withToken((await adminKubectl('create', 'token', 'robot')).trim());
-  const username = await robot('auth', 'whoami', '-o', 'jsonpath={.status.userInfo.username}');
+  const robotKubectl = withToken((await adminKubectl('create', 'token', 'robot')).trim());
+  const username = await robotKubectl('auth', 'whoami', '-o', 'jsonpath={.status.userInfo.username}');
   t.equal(username, 'system:serviceaccount:default:robot');
-  const forbiddenResult = await robot.result(['get', 'configmaps']);
+  const forbiddenResult = await robotKubectl.result(['get', 'configmaps']);
   t.match(
     forbiddenResult.stderr,
     'configmaps is forbidden: User "system:serviceaccount:default:robot" cannot list resource "configmaps" in API group "" ' +
@@ -91,9 +91,9 @@ t.test('a token of kubectl create token is valid until its account is deleted', 
   const short = await adminKubectl.result(['create', 'token', 'robot', '--duration', '5m']);
   t.match(short.stderr, /may not specify a duration less than 10 minutes/);
   await adminKubectl('create', 'serviceaccount', 'passing');
-  const passing = withToken((await adminKubectl('create', 'token', 'passing')).trim());
+  const revokedKubectl = withToken((await adminKubectl('create', 'token', 'passing')).trim());
   await adminKubectl('delete', 'serviceaccount', 'passing');
-  const unauthorizedResult = await passing.result(['get', 'pods']);
+  const unauthorizedResult = await revokedKubectl.result(['get', 'pods']);
   t.match(unauthorizedResult.stderr, /You must be logged in to the server/);
 });
 
@@ -134,8 +134,8 @@ t.test('all versions of kubectl create, bind, check and reconcile roles', async 
     );
     t.equal(await canI('get', 'pods', '--subresource=log', '--as', 'ann'), 'no', title);
     t.match(await canI('--list', ...asDeveloper), /\[\/metrics\] +\[\] +\[get\]/, title);
-    const reconciled = await kubectl.result(['auth', 'reconcile', '-f', '-'], wider);
-    t.match(reconciled.stdout, /clusterrole.rbac.authorization.k8s.io\/part reconciled/, title);
+    const reconcileResult = await kubectl.result(['auth', 'reconcile', '-f', '-'], wider);
+    t.match(reconcileResult.stdout, /clusterrole.rbac.authorization.k8s.io\/part reconciled/, title);
     const verbs = await kubectl('get', 'clusterrole', 'part', '-o', 'jsonpath={.rules[*].verbs[*]}');
     t.equal(verbs, 'get list', `${title}: reconcile keeps the existing verbs`);
     const getSubjectsArgs = ['get', 'clusterrolebinding', 'whole', '-o', 'jsonpath={.subjects[*].name}'];

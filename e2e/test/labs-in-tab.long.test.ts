@@ -3,7 +3,7 @@ import { callComponent, advanceTime, runUntilSettled, shell, startRun, advanceUn
 import { dialWire, noBytes } from '@kubelab/wire';
 import t from 'tap';
 import { mustRunLine, type RunLine } from '../src/course.js';
-import { expectDocumentedResult, expectNoLabLeftovers, prompt, stepThroughLab } from '../src/labs.js';
+import { expectDocumentedResult, expectNoLabLeftovers, promptPattern, stepThroughLab } from '../src/labs.js';
 
 /**
  * Tests the labs (guided fault scenarios), their suggested commands and scenario cleanup. They run in virtual
@@ -33,7 +33,7 @@ for (const { name, look: inspectionCommands, show } of labs)
     t.ok(show, 'the lab specifies which parts of the diagram to show');
     const lab = await startCommand(`kubelab scenario run ${name} --step`);
     const waitForPrompt = () =>
-      advanceUntil(simulation, () => lab.code !== undefined || (lab.output.endsWith('.\n') && prompt.test(lab.output)));
+      advanceUntil(simulation, () => lab.code !== undefined || (lab.output.endsWith('.\n') && promptPattern.test(lab.output)));
     await waitForPrompt();
     const watches = [];
     for (const line of inspectionCommands)

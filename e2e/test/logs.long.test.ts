@@ -66,15 +66,15 @@ t.test('kubelab logs prints all lines of a deleted pod in order', async (t) => {
 t.test('--follow loses and repeats nothing when history-0 is killed', async (t) => {
   const followCommand = cluster.kubelabInBackground('logs', '-l', 'run=counter', '-f', '--since=1h', '-o', 'raw');
   t.teardown(() => followCommand.stop());
-  const printed = () => linesOf(followCommand.output().stdout);
-  await until('--follow prints', async () => printed().length > 0, waitOptions);
+  const printedLines = () => linesOf(followCommand.output().stdout);
+  await until('--follow prints', async () => printedLines().length > 0, waitOptions);
   await cluster.kubelab('kill', 'history-0', '--no-wait');
-  const countBefore = printed().length;
-  await until('--follow prints again', async () => printed().length > countBefore + 10, waitOptions);
+  const countBefore = printedLines().length;
+  await until('--follow prints again', async () => printedLines().length > countBefore + 10, waitOptions);
   await followCommand.interrupt();
   t.strictSame(
-    printed(),
-    printed().map((_line, index) => String(index + 1)),
+    printedLines(),
+    printedLines().map((_line, index) => String(index + 1)),
   );
   t.match(followCommand.output().stderr, /^(-- .*history-0.*\n)*$/);
 });

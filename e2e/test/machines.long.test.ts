@@ -25,10 +25,10 @@ const upFlags = ['--detach', '--nodes', '1', '--dns-upstream', 'none', '--until-
 const missingRequirements = await unmetRequirements(createRealWorld({ host: 'test' }), ['rights', 'user-namespace']);
 
 /**
- * Creates a simulated machine with IP forwarding disabled. `prefix` is a wrapper command for each kubelab
+ * Creates a simulated machine with IP forwarding disabled. `commandPrefix` is a wrapper command for each kubelab
  * call.
  */
-async function createMachine(t: Test, ...prefix: readonly string[]) {
+async function createMachine(t: Test, ...commandPrefix: readonly string[]) {
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-machine-'));
   const dataDirectory = join(directory, 'data');
   const namespaceHolder = spawn('unshare', ['--net', '--mount', 'cat'], { stdio: ['pipe', 'pipe', 'inherit'] });
@@ -37,7 +37,7 @@ async function createMachine(t: Test, ...prefix: readonly string[]) {
   const nsenterArgs = ['--target', String(namespaceHolder.pid), '--net', '--mount', '--'];
   const runInside = (...command: readonly string[]) =>
     mustRun('nsenter', [...nsenterArgs, ...command], { timeoutMs });
-  const cliCommand = [...prefix, process.execPath, join(root, 'dist/kubelab.mjs'), '--data', dataDirectory];
+  const cliCommand = [...commandPrefix, process.execPath, join(root, 'dist/kubelab.mjs'), '--data', dataDirectory];
   const kubelab = (...args: readonly string[]) => run('nsenter', [...nsenterArgs, ...cliCommand, ...args], { timeoutMs });
   t.teardown(async () => {
     await kubelab('down', '--wipe');

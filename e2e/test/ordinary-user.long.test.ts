@@ -91,7 +91,7 @@ function kubelab(...args: readonly string[]): Promise<Result> {
 /**
  * Returns the PIDs of all processes whose command line contains the data directory. This excludes zombies.
  */
-function processes(): string[] {
+function listClusterPids(): string[] {
   return readdirSync('/proc').filter((name) => {
     try {
       return /^\d+$/.test(name) && readFileSync(`/proc/${name}/cmdline`, 'utf8').includes(dataDirectory);
@@ -102,7 +102,7 @@ function processes(): string[] {
 }
 
 /** Returns the response to a datagram. Rejects after 2 s, because datagrams may be lost. */
-async function responseTo(text: string, host: string, port: number): Promise<string> {
+async function sendDatagram(text: string, host: string, port: number): Promise<string> {
   const socket = createSocket('udp4');
   try {
     socket.send(text, port, host);
@@ -114,7 +114,7 @@ async function responseTo(text: string, host: string, port: number): Promise<str
 }
 
 /** A server that starts as root and becomes another user, like those of many images. Echoes datagrams. */
-const program = `const echo = require('dgram').createSocket('udp4').bind(5300)
+const serverScript = `const echo = require('dgram').createSocket('udp4').bind(5300)
 echo.on('message', (data, { port, address }) => echo.send(data, port, address))
 require('http').createServer((_, answer) => answer.end('user ' + process.getuid())).listen(80, () => {
   try { process.initgroups(33, 33); process.setgid(33); process.setuid(33) } catch (error) { console.log(error.code) }
@@ -129,7 +129,7 @@ const manifest = JSON.stringify({
       apiVersion: 'v1',
       kind: 'Pod',
       metadata: { name: 'web', labels: { app: 'web' } },
-      spec: { containers: [{ name: 'web', image: 'kubelab/node', args: ['-e', program] }] },
+      spec: { containers: [{ name: 'web', image: 'kubelab/node', args: ['-e', serverScript] }] },
     },
     {
       apiVersion: 'v1',
@@ -209,13 +209,13 @@ t.test('an ordinary user can run real containers', async (t) => {
     ['127.0.0.1', nodePort],
     [loadBalancerIp, 5300],
   ] as const) {
-    const echoedText = await until('the datagram is echoed', () => responseTo('hello', host, port), {
+    const echoedText = await until('the datagram is echoed', () => sendDatagram('hello', host, port), {
       timeoutMs,
     });
     t.equal(echoedText, 'hello', `UDP at ${host}:${port}`);
   }
-  const reason = 'jsonpath={.status.containerStatuses[0].state.terminated.reason}';
-  const getTerminationReason = async () => (await kubectl('get', 'pod/hungry', '-o', reason)) || undefined;
+  const reasonJsonPath = 'jsonpath={.status.containerStatuses[0].state.terminated.reason}';
+  const getTerminationReason = async () => (await kubectl('get', 'pod/hungry', '-o', reasonJsonPath)) || undefined;
   t.equal(await until('its memory limit ends a pod', getTerminationReason, { timeoutMs }), 'OOMKilled');
   t.match(await kubectl('logs', 'web'), 'started');
   const ipv6 = await kubectl('get', 'service', 'web', '-o=jsonpath={.spec.clusterIPs[1]}');
@@ -230,7 +230,7 @@ t.test('an ordinary user can run real containers', async (t) => {
     (await kubelab('status', '-o', 'json')).stdout,
   );
   const pids = components.map(({ pid }) => String(pid));
-  const hostPids = processes();
+  const hostPids = listClusterPids();
   t.strictSame(
     pids.filter((pid) => !hostPids.includes(pid)),
     [],
@@ -238,7 +238,7 @@ t.test('an ordinary user can run real containers', async (t) => {
   );
 
   process.kill(Number(readFileSync(join(dataDirectory, 'supervisor.pid'), 'utf8')), 'SIGKILL');
-  await until('nothing is left after kill -9', async () => processes().length === 0, { timeoutMs });
+  await until('nothing is left after kill -9', async () => listClusterPids().length === 0, { timeoutMs });
   const getLimitsCondition = () =>
     kubectl('get', 'nodes', '-o', 'jsonpath={..conditions[?(@.type=="ResourceLimits")].status}');
   const hasCgroup = isRoot && (await delegateCgroup());
@@ -251,5 +251,5 @@ t.test('an ordinary user can run real containers', async (t) => {
   await kubectl('wait', '--for=condition=Ready', 'pod/web', '--timeout=40s');
   t.equal((await kubelab('down', '--wipe')).code, 0);
   t.notOk(existsSync(dataDirectory), 'files of other users are deleted too');
-  t.strictSame(processes(), []);
+  t.strictSame(listClusterPids(), []);
 });

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import t from 'tap';
 import { root, testCluster } from '../src/cluster.js';
-import { outageLabs, prompt, stepThroughLab } from '../src/labs.js';
+import { outageLabs, promptPattern, stepThroughLab } from '../src/labs.js';
 import { openShell } from '../src/learner-shell.js';
 
 /**
@@ -28,7 +28,7 @@ for (const name of outageLabs)
     const outputChunks = labProcess.stdout.setEncoding('utf8')[Symbol.asyncIterator]();
     const readUntilPrompt = async () => {
       let output = '';
-      while (!prompt.test(output)) {
+      while (!promptPattern.test(output)) {
         const chunk = await outputChunks.next();
         if (chunk.done) return { output, code: Number((await exited)[0] ?? 1) };
         output += chunk.value;

@@ -51,7 +51,7 @@ spec:
     metadata: { labels: { kept: ${kind} }, annotations: { escapedByGo: a && b } }
     spec: { terminationGracePeriodSeconds: 1, containers: [{ name: echo, image: kubelab/echo }] }
 `;
-let podsBefore = '';
+let podUidsBefore = '';
 
 const workload = (name: string) => `apiVersion: v1
 kind: PersistentVolumeClaim
@@ -84,7 +84,7 @@ t.test("upstream components join as standbys, and take over when kubelab's compo
   await Promise.all(componentKinds.map((kind, index) => cluster.kubelab('add', kind, '--program', programs[index] ?? '')));
   for (const kind of componentKinds) await untilRole(`${kind}-2`, 'standby');
   await until('four pods exist', async () => (await survivingPodUids()).split(' ').length === 4, waitOptions);
-  podsBefore = await survivingPodUids();
+  podUidsBefore = await survivingPodUids();
   // Pause kubelab's instances first, so that their Leases are not released and still carry their addresses.
   await runOnEach(builtInInstances, 'pause');
   await Promise.all(componentKinds.map((kind) => untilActive(kind, /-2$/)));
@@ -153,7 +153,7 @@ t.test('the replacement components roll out a Deployment with a local volume, in
   await kubectl('delete', '-f', manifestPath, '--wait=false');
   const volumes = async () => (await kubectl.json('get', 'persistentvolumes')).items().length;
   await until('the volume is deleted', async () => (await volumes()) === 0, waitOptions);
-  t.equal(await survivingPodUids(), podsBefore, 'the takeover has replaced no pod');
+  t.equal(await survivingPodUids(), podUidsBefore, 'the takeover has replaced no pod');
 });
 
 t.test('`pause` stops a custom program, which exits when its wrapper process is killed', async (t) => {
@@ -173,5 +173,5 @@ t.test('kubelab components take over again', async (t) => {
   await waitForRollout('again');
   const [pod] = (await kubectl.json('get', 'pods', '-l', 'app=again')).items();
   t.match(await cluster.kubelab('why', String(pod?.at('metadata.name'))), /node-\d/);
-  t.equal(await survivingPodUids(), podsBefore);
+  t.equal(await survivingPodUids(), podUidsBefore);
 });

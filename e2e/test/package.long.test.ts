@@ -22,7 +22,7 @@ const folder = mkdtempSync(join(tmpdir(), 'kubelab-package-'));
 const waitOptions = { timeoutMs: 300_000 };
 t.teardown(() => rmSync(folder, { recursive: true, force: true }));
 
-const program = `import { type Cluster, ClusterOptionError, type StartOptions, startCluster } from 'kubelab';
+const consumerSource = `import { type Cluster, ClusterOptionError, type StartOptions, startCluster } from 'kubelab';
 
 const options: StartOptions = { nodes: 1, name: 'typed' };
 const cluster: Cluster = await startCluster(options);
@@ -43,12 +43,12 @@ async function installInNewProject(t: Test, name: string, source: string): Promi
 async function checkInstallation(t: Test, project: string): Promise<void> {
   // TypeScript is not part of the package. Users install it themselves.
   symlinkSync(join(root, 'node_modules/typescript'), join(project, 'node_modules/typescript'));
-  writeFileSync(join(project, 'test.ts'), program);
+  writeFileSync(join(project, 'test.ts'), consumerSource);
   const strict = ['--strict', '--module', 'nodenext', '--target', 'es2022', '--types', ''];
   const compiler = join(project, 'node_modules/typescript/bin/tsc');
   await mustRun(process.execPath, [compiler, ...strict, 'test.ts'], { cwd: project });
-  const printed = await mustRun(process.execPath, ['test.js'], { cwd: project });
-  t.match(printed, /^\S*typed\S* ClusterOptionError\n$/);
+  const output = await mustRun(process.execPath, ['test.js'], { cwd: project });
+  t.match(output, /^\S*typed\S* ClusterOptionError\n$/);
   const { version }: { version: string } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
   t.equal(await mustRun('npx', ['--no', '--', 'kubelab', '--version'], { cwd: project }), `${version}\n`);
 }

@@ -61,10 +61,10 @@ t.test(
         .stdout;
     const commonFlags = ['--name', 'x', '--listen', '127.0.0.1:1', '--log-level', 'silent'];
     const tls = ['ca-file', 'cert-file', 'key-file'].flatMap((flag) => [`--${flag}`, '/nowhere']);
-    const program = ['dist/endpoint.mjs', ...commonFlags, ...tls, '--forward', '127.0.0.1:2=127.0.0.1:3'];
+    const endpointArgs = ['dist/endpoint.mjs', ...commonFlags, ...tls, '--forward', '127.0.0.1:2=127.0.0.1:3'];
     const withoutFlags = cacheTagAtExit('--eval', '');
     t.match(withoutFlags, /^\d+\n$/);
-    t.equal(cacheTagAtExit('--max-semi-space-size=1', ...program), withoutFlags);
+    t.equal(cacheTagAtExit('--max-semi-space-size=1', ...endpointArgs), withoutFlags);
     t.ok(readdirSync(join(folder, 'dist/endpoint')).some((name) => name.endsWith('.cache')));
   },
 );

@@ -97,8 +97,8 @@ t.test("kubelab's scheduler and controllers roll out a Deployment over HTTPS", a
     kubeconfig: controlPlane.kubeconfig('admin'),
     cacheDirectory,
   });
-  const roles = await mustRun(process.execPath, [join(root, 'dist/kubelab.mjs'), 'roles']);
-  t.match(await kubectl.result(['apply', '-f', '-'], roles), {
+  const rolesManifest = await mustRun(process.execPath, [join(root, 'dist/kubelab.mjs'), 'roles']);
+  t.match(await kubectl.result(['apply', '-f', '-'], rolesManifest), {
     code: 0,
     stdout: /kubelab:controllers created/,
   });

@@ -28,8 +28,8 @@ if (missingRequirements.length > 0) {
   t.pass(t.name, { skip: `needs ${missingRequirements.join('; ')}` });
   process.exit();
 }
-const programsOf = async (name: string) => join(await fetchFromCondaForge(`${name}=1.34.3`), 'bin');
-const programs = [await programsOf('kubernetes-client'), await programsOf('kubernetes-node')] as const;
+const fetchBinFolder = async (name: string) => join(await fetchFromCondaForge(`${name}=1.34.3`), 'bin');
+const binFolders = [await fetchBinFolder('kubernetes-client'), await fetchBinFolder('kubernetes-node')] as const;
 // Run this file again in a new network namespace, because the test changes routes and sysctls.
 if (!isIsolated) {
   const command = ['--net', process.execPath, fileURLToPath(import.meta.url), 'isolated'];
@@ -48,7 +48,7 @@ const renewalScript = `
   spec: {request: $request, signerName: kubernetes.io/kube-apiserver-client-kubelet, usages: [digital signature, client auth]}
 END`;
 const cluster = testCluster({ port: 12_443, nodes: 1, config: unreplicated });
-const kubectl = cluster.kubectl(join(programs[0], 'kubectl'));
+const kubectl = cluster.kubectl(join(binFolders[0], 'kubectl'));
 const execInPod = (pod: string, line: string) => kubectl('exec', pod, '--', 'sh', '-c', line);
 const readField = (object: string, path: string) => kubectl('get', object, '-o', `jsonpath={${path}}`);
 const fetchFromPod = (pod: string, url: string) =>
@@ -88,7 +88,7 @@ async function anonymousStatus(path: string): Promise<string> {
   return mustRun('curl', [...flags, `https://${machineIp}:${cluster.port}/api/v1/namespaces/${path}`]);
 }
 
-const node = await startRealNode('real-1', programs);
+const node = await startRealNode('real-1', binFolders);
 t.teardown(async () => {
   if (!t.passing()) t.comment(await node.logs());
   await node.remove();
@@ -180,11 +180,11 @@ t.test('port-forward and proxies', async (t) => {
     const fetchForwarded = () => mustRun('curl', ['-fsS', '--noproxy', '*', `http://127.0.0.1:${port}/`]);
     t.equal(await until('the port is forwarded', fetchForwarded, waitOptions), 'real\n', `WebSocket: ${webSockets}`);
   }
-  const raw = (path: string) => kubectl('get', '--raw', `/api/v1/${path}`);
-  t.equal(await raw('namespaces/default/pods/real:8080/proxy/'), 'real\n');
-  t.equal(await raw('namespaces/default/services/real/proxy/'), 'real\n');
-  t.equal(await raw('nodes/real-1/proxy/healthz'), 'ok');
-  await t.rejects(raw('namespaces/default/pods/real:81/proxy/'), /connection refused/);
+  const getRaw = (path: string) => kubectl('get', '--raw', `/api/v1/${path}`);
+  t.equal(await getRaw('namespaces/default/pods/real:8080/proxy/'), 'real\n');
+  t.equal(await getRaw('namespaces/default/services/real/proxy/'), 'real\n');
+  t.equal(await getRaw('nodes/real-1/proxy/healthz'), 'ok');
+  await t.rejects(getRaw('namespaces/default/pods/real:81/proxy/'), /connection refused/);
 });
 
 t.test('pods reach the API, DNS, and the pods and Services of the other node', async (t) => {

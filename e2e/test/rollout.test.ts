@@ -79,8 +79,8 @@ t.test('a rollout with a missing image exceeds its progress deadline, and can be
   const status = await kubectl.result(['rollout', 'status', 'deployment/web', '--timeout=60s']);
   t.not(status.code, 0);
   t.match(status.stderr, 'deployment "web" exceeded its progress deadline');
-  const progressing = '-o=jsonpath={.status.conditions[?(@.type=="Progressing")].reason}';
-  t.equal(await kubectl('get', 'deployment', 'web', progressing), 'ProgressDeadlineExceeded');
+  const progressReasonFlag = '-o=jsonpath={.status.conditions[?(@.type=="Progressing")].reason}';
+  t.equal(await kubectl('get', 'deployment', 'web', progressReasonFlag), 'ProgressDeadlineExceeded');
   const availableReplicas = await kubectl('get', 'deployment', 'web', '-o=jsonpath={.status.availableReplicas}');
   t.equal(availableReplicas, '8', 'the old pods stay available');
   await kubectl('patch', 'deployment', 'web', '-p={"spec":{"progressDeadlineSeconds":600}}');

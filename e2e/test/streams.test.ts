@@ -178,7 +178,7 @@ t.test('port-forward: several connections at a time, and a port without a listen
   if (skip !== undefined) return void t.pass(t.name, { skip });
   for (const { name, kubectl } of versions()) {
     const portForward = kubectl.background('port-forward', 'pod/box', ':8080', ':9');
-    const ports = await until(
+    const localPortByRemote = await until(
       `${name} listens`,
       async () => {
         const portMatches = [...portForward.output().stdout.matchAll(/127\.0\.0\.1:(\d+) -> (\d+)/g)];
@@ -186,13 +186,13 @@ t.test('port-forward: several connections at a time, and a port without a listen
       },
       { timeoutMs: waitTimeoutMs },
     );
-    const url = `http://127.0.0.1:${ports.get('8080')}/`;
+    const url = `http://127.0.0.1:${localPortByRemote.get('8080')}/`;
     const responses = await Promise.all(Array.from({ length: 8 }, (_, index) => curl(`${url}${index}`)));
     t.ok(
       responses.every(({ code }) => code === 200),
       name,
     );
-    await curl(`http://127.0.0.1:${ports.get('9')}/`).catch(() => undefined);
+    await curl(`http://127.0.0.1:${localPortByRemote.get('9')}/`).catch(() => undefined);
     await until(`${name} reports an error`, async () => /connection refused/.test(portForward.output().stderr), {
       timeoutMs: waitTimeoutMs,
     });
@@ -221,8 +221,8 @@ t.test('proxy: pods, Services and nodes through the API', async (t) => {
 
 t.test('users who can only read pods cannot run commands in them', async (t) => {
   const kubectl = cluster.kubectl();
-  const rule = ['--verb=get', '--resource=pods', '--resource=pods/exec'];
-  await kubectl('create', 'role', 'reader', ...rule);
+  const ruleFlags = ['--verb=get', '--resource=pods', '--resource=pods/exec'];
+  await kubectl('create', 'role', 'reader', ...ruleFlags);
   await kubectl('create', 'rolebinding', 'reader', '--role=reader', '--user=reader');
   for (const { name, kubectl: client } of versions()) {
     const refusedResult = await client.result(['exec', ...mainContainerArgs, '--as=reader', '--', 'id']);

@@ -92,19 +92,19 @@ t.test('Chromium', async (t) => {
     .click();
   await page.getByRole('button', { name: /Rewind to/ }).click();
   await page.getByRole('dialog').waitFor({ state: 'detached' });
-  const rewound = await readReplayLink(page);
+  const rewoundLink = await readReplayLink(page);
   await page.getByText('deployment.apps/web created').waitFor();
   t.equal(await page.getByText('service/web exposed').count(), 0, 'a rewind forgets later commands');
   const workersStarted = () => site.requests.filter(({ url }) => url.includes('/worker-')).length;
   const workerStartsBefore = workersStarted();
   await page.reload();
-  t.equal(await readReplayLink(page), rewound, 'the cluster state survives a reload');
+  t.equal(await readReplayLink(page), rewoundLink, 'the cluster state survives a reload');
   t.equal(workersStarted(), workerStartsBefore, 'the worker outlives the reload, so nothing is replayed');
   await page.getByText('deployment.apps/web created').waitFor();
 
   await page.evaluate(`location.hash = '#/?moment=${replayLink.slice(0, -20)}'`);
   await page.getByText('This link is damaged').waitFor();
-  t.equal(await page.evaluate(storedMoment), rewound, 'an invalid link does not change the cluster state');
+  t.equal(await page.evaluate(storedMoment), rewoundLink, 'an invalid link does not change the cluster state');
   t.strictSame(problems, []);
   t.strictSame(
     site.requests.filter((request) => request.bytes === 0),
@@ -115,8 +115,8 @@ t.test('Chromium', async (t) => {
 t.test('Firefox replays a link to the same hash as Node.js', async (t) => {
   const firefox = await openInFirefox(`${site.url}report.html#/?moment=${replayLink}`);
   t.teardown(() => firefox.close());
-  const reached = () => site.requests.find(({ url }) => url.includes('/reached?'))?.url.split('?')[1];
+  const findReportedLink = () => site.requests.find(({ url }) => url.includes('/reached?'))?.url.split('?')[1];
   const deadlineMs = Date.now() + waitTimeoutMs;
-  while (reached() === undefined && Date.now() < deadlineMs) await sleep(200);
-  t.equal(reached(), replayLink);
+  while (findReportedLink() === undefined && Date.now() < deadlineMs) await sleep(200);
+  t.equal(findReportedLink(), replayLink);
 });

@@ -6,7 +6,7 @@ import t from 'tap';
 import { root } from '../src/cluster.js';
 import { mustRun, run, until } from '../src/run.js';
 
-const runner = new URL('../../../scripts/test-runner/run-tests.mjs', import.meta.url);
+const runnerUrl = new URL('../../../scripts/test-runner/run-tests.mjs', import.meta.url);
 const { FileGraph } = await import(
   new URL('../../../scripts/test-runner/file-graph.mjs', import.meta.url).href
 );
@@ -15,7 +15,7 @@ const { changedFiles, testsForChange } = await import(
 );
 
 /** The files of a small repository, for testing which tests a change selects. */
-const project = {
+const projectFiles = {
   packages: {
     sums: {
       'package.json': JSON.stringify({ name: 'sums', exports: { '.': { default: './dist/src/index.js' } } }),
@@ -43,12 +43,12 @@ const project = {
 };
 
 t.test('a changed file selects the tests that depend on it', async (t) => {
-  const root = t.testdir(project);
+  const root = t.testdir(projectFiles);
   const select = (path: string) => testsForChange(new FileGraph(root, [path]), [path]);
   const [addTest, samples] = ['add', 'samples'].map((name) => `packages/sums/test/${name}.test.ts`);
-  const [program, up] = ['services/shop/test/program.test.ts', 'e2e/test/up.test.ts'];
+  const [programTest, up] = ['services/shop/test/program.test.ts', 'e2e/test/up.test.ts'];
   t.strictSame(select('packages/sums/src/add.ts'), {
-    near: [addTest, program],
+    near: [addTest, programTest],
     clusters: [up],
     long: ['services/shop/test/load.long.test.ts'],
     steps: ['check', 'test', 'long', 'swarm'],
@@ -58,11 +58,11 @@ t.test('a changed file selects the tests that depend on it', async (t) => {
   t.strictSame(select('packages/sums/test/samples/new.txt').near, [samples], 'a file in a folder of samples');
   t.strictSame(
     select('services/shop/table.json').near,
-    [program],
+    [programTest],
     "an unreferenced data file selects its package's tests",
   );
   t.strictSame(select(up).near, [up], 'a changed cluster test selects itself');
-  t.strictSame(select('tsconfig.base.json').near, [up, addTest, samples, program], 'common settings');
+  t.strictSame(select('tsconfig.base.json').near, [up, addTest, samples, programTest], 'common settings');
 });
 
 t.test('changes include new files, and both names of a moved file', async (t) => {
@@ -77,7 +77,7 @@ t.test('changes include new files, and both names of a moved file', async (t) =>
 
 /** Returns the arguments of Node.js that run `files` as one group. */
 function runnerArguments(folder: string, ...files: string[]): string[] {
-  const script = `const { runTests } = await import('${runner}');
+  const script = `const { runTests } = await import('${runnerUrl}');
     const options = { jobs: 1, limitSeconds: 60, env: process.env, groupOf: () => 'all' };
     process.exitCode = (await runTests(process.argv.slice(1), options)).length;`;
   return ['--input-type=module', '-e', script, ...files.map((name) => relative(root, join(folder, name)))];
@@ -92,16 +92,16 @@ t.test(
       'file.mjs': "import { skipFileIf } from '@kubelab/world/needs'; skipFileIf('needs a moon'); throw 1;",
     });
     for (const file of ['test.mjs', 'file.mjs']) {
-      const runAllowing = (KUBELAB_ALLOWED_SKIP: string) =>
+      const runWithAllowedSkip = (KUBELAB_ALLOWED_SKIP: string) =>
         run(process.execPath, runnerArguments(folder, file), {
           env: { KUBELAB_NO_SKIPS: '1', KUBELAB_ALLOWED_SKIP },
         });
-      t.match(await runAllowing('needs a moon'), {
+      t.match(await runWithAllowedSkip('needs a moon'), {
         code: 0,
         // .ci/run reads the file names in this format.
         stdout: /# Skipped: needs a moon\n# {3}\S+\.mjs\n.*: 0 assertions passed, 0 failed, 1 skipped/,
       });
-      t.match(await runAllowing('needs a sun'), {
+      t.match(await runWithAllowedSkip('needs a sun'), {
         code: 1,
         stdout: 'no test may be skipped here: needs a moon',
       });
@@ -156,10 +156,10 @@ t.test("tap's command line runs a TypeScript test, and reports failures", async 
 
 t.test('on macOS and Windows, npm test says what can run instead', async (t) => {
   for (const [platform, advice] of Object.entries({ darwin: 'npm test -- packages/api', win32: 'WSL 2' })) {
-    const pretend = `data:text/javascript,Object.defineProperty(process, 'platform', { value: '${platform}' })`;
+    const fakePlatformModule = `data:text/javascript,Object.defineProperty(process, 'platform', { value: '${platform}' })`;
     const result = await run(process.execPath, [
       '--import',
-      pretend,
+      fakePlatformModule,
       join(root, 'scripts/test-runner/main.mjs'),
     ]);
     t.match(result, { code: 1, stdout: /^$/, stderr: new RegExp(`needs Linux.*${advice}.*docker run`, 's') });

@@ -92,7 +92,7 @@ t.test(
     await kubectl('run', 'shop', '--image=kubelab/echo');
     await kubectl('expose', 'pod', 'shop', '--port=8080');
     const clusterIp = await kubectl('get', 'service', 'shop', '-o=jsonpath={.spec.clusterIP}');
-    const requestUntil = (selector: string) =>
+    const requestUntilDrawn = (selector: string) =>
       until(
         `the drawing has ${selector}`,
         async () => {
@@ -104,12 +104,12 @@ t.test(
         },
         { timeoutMs: waitTimeoutMs },
       );
-    await requestUntil('path.way-good[d^=M]');
+    await requestUntilDrawn('path.way-good[d^=M]');
     await page.locator('[data-service="default/shop"]').click();
     t.match(await page.locator('.endpoints li').textContent(), /^shopready.* on node-\d/);
     await kubectl('patch', 'service', 'shop', '-p', '{"spec":{"ports":[{"port":8080,"targetPort":9}]}}');
     const failureSelector = '.failure-mark[title$=":9"]';
-    await requestUntil(failureSelector);
+    await requestUntilDrawn(failureSelector);
     await page.locator(failureSelector).click();
     t.match(
       await page.locator('.connection-steps').textContent(),

@@ -252,20 +252,20 @@ t.test('no message shows a token or a key, not even during a backup', { timeout:
 t.test('a session can be recorded and replayed', { timeout: 240_000 }, async (t) => {
   await cluster.untilReady();
   const path = join(cluster.dataDirectory, 'recording.ndjson.gz');
-  const recording = cluster.kubelabInBackground('trace', 'record', path);
-  await until('recording starts', async () => /recording to/.test(recording.output().stderr), {
+  const recorder = cluster.kubelabInBackground('trace', 'record', path);
+  await until('recording starts', async () => /recording to/.test(recorder.output().stderr), {
     timeoutMs: 30_000,
   });
   await cluster.kubelab('trace', 'apply', '-f', writeManifest('recorded', 1));
-  await recording.interrupt();
+  await recorder.interrupt();
   t.match(
-    recording.output().stdout,
+    recorder.output().stdout,
     /recording\.ndjson\.gz: [1-9]\d* messages, [1-9]\d* spans, [1-9]\d* Raft states/,
   );
-  const replayed = await cluster.kubelab('trace', 'replay', path, '--speed', 'max');
-  t.match(replayed, /-- etcd-raft-\d is leader in term \d/);
-  t.match(replayed, /-- scheduler-\d is running, active/);
-  t.match(replayed, / apiserver-\d > etcd-raft-\d +store\.txn /);
+  const replayOutput = await cluster.kubelab('trace', 'replay', path, '--speed', 'max');
+  t.match(replayOutput, /-- etcd-raft-\d is leader in term \d/);
+  t.match(replayOutput, /-- scheduler-\d is running, active/);
+  t.match(replayOutput, / apiserver-\d > etcd-raft-\d +store\.txn /);
   const filteredOutput = await cluster.kubelab('trace', 'replay', path, '--speed', 'max', '--from', 'scheduler');
   t.ok(filteredOutput.split('\n').every((line) => line === '' || / scheduler-\d > /.test(line)));
 });

@@ -6,7 +6,7 @@ import { mustRun, sleep, until } from '../src/run.js';
 
 // Starts a cluster from the data that commit ce9303e0 wrote, and upgrades it. The fixture's objects.yaml
 // describes how the data was created.
-const released = join(root, 'e2e/fixtures/ce9303e0');
+const fixtureFolder = join(root, 'e2e/fixtures/ce9303e0');
 const cluster = testCluster({ port: 15_643, nodes: 0 });
 const kubectl = cluster.kubectl();
 const waitOptions = { timeoutMs: 60_000 };
@@ -14,7 +14,7 @@ const workloads = ['deployment/web', 'statefulset/db', 'daemonset/agent'];
 const applyArgs = ['apply', '--server-side', '--validate=false', '-f'];
 
 t.teardown(() => cluster.remove());
-await mustRun('tar', ['xzf', join(released, 'data.tar.gz'), '--no-same-owner', '-C', cluster.dataDirectory]);
+await mustRun('tar', ['xzf', join(fixtureFolder, 'data.tar.gz'), '--no-same-owner', '-C', cluster.dataDirectory]);
 const upFlags = ['--timings=kubernetes', `--audit-policy-file=${join(root, 'examples/audit/policy.yaml')}`];
 await cluster.up(...upFlags);
 
@@ -45,7 +45,7 @@ t.test('fields keep their managers, and components use the field manager names o
  * generation of each workload.
  */
 async function expectNoRollout(t: Test, generation: number): Promise<void> {
-  await kubectl(...applyArgs, join(released, 'objects.yaml'), '--field-manager=installer');
+  await kubectl(...applyArgs, join(fixtureFolder, 'objects.yaml'), '--field-manager=installer');
   for (const workload of workloads) {
     t.equal(await readField(workload, '.metadata.generation'), String(generation), workload);
     // The new generation shows that the controller has seen the workload.

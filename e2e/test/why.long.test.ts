@@ -22,13 +22,13 @@ const requestScript = (host: string) =>
   `fetch('http://${host}:8000').then((response) => response.text()).then(console.log, () => {})`;
 
 /** Waits until the output matches, and returns the exit code. */
-async function untilWhy(question: string, expected: RegExp): Promise<number> {
+async function untilWhy(args: string, expected: RegExp): Promise<number> {
   const checkOutput = async () => {
-    const result = await cluster.kubelabResult('why', ...question.split(' '));
+    const result = await cluster.kubelabResult('why', ...args.split(' '));
     if (!expected.test(result.stdout)) throw new Error(result.stdout + result.stderr);
     return result;
   };
-  const { code, stdout } = await until(`why ${question} matches ${expected}`, checkOutput, waitOptions);
+  const { code, stdout } = await until(`why ${args} matches ${expected}`, checkOutput, waitOptions);
   t.comment(stdout);
   return code;
 }

@@ -32,10 +32,10 @@ export interface Guest {
 }
 
 async function fetchGuestRoot(): Promise<string> {
-  const recipe = join(scriptsFolder, 'build-guest.sh');
-  const hash = createHash('sha256').update(readFileSync(recipe)).digest('hex').slice(0, 12);
+  const buildScript = join(scriptsFolder, 'build-guest.sh');
+  const hash = createHash('sha256').update(readFileSync(buildScript)).digest('hex').slice(0, 12);
   const cacheDirectory = await ensureCached(`vm-guest-${hash}`, async (directory) => {
-    await mustRun('unshare', ['--mount', 'bash', recipe, join(directory, 'root')], waitOptions);
+    await mustRun('unshare', ['--mount', 'bash', buildScript, join(directory, 'root')], waitOptions);
   });
   return join(cacheDirectory, 'root');
 }
@@ -57,9 +57,9 @@ async function writeFiles(overlayFolder: string, image: string): Promise<void> {
   writeFileSync(join(checkoutCopy, 'small.yaml'), smallCluster);
   const applets = ['sh', 'cat', 'cp', 'httpd', 'mkdir', 'sleep', 'tail'];
   const links = Object.fromEntries(applets.map((name) => [`bin/${name}`, 'busybox']));
-  const page = { 'www/index.html': 'hello\n' };
+  const webFiles = { 'www/index.html': 'hello\n' };
   writeLayout(join(checkoutCopy, 'pod-image'), {
-    'tools:1': { programs: ['/bin/busybox'], links, files: page, config: {} },
+    'tools:1': { programs: ['/bin/busybox'], links, files: webFiles, config: {} },
   });
 }
 

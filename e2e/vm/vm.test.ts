@@ -7,7 +7,7 @@ import { cacheFolder } from '../src/foreign-clients.js';
 import { bootGuest, type Shell } from './guest.js';
 import { checkAppArmorProfile, checkPods, shellHelpers } from './pod-checks.js';
 
-const scenarios = { compose: testRootfulDocker, rootless };
+const scenarios = { compose: testRootfulDocker, rootless: testRootlessDocker };
 const selectedScenarios = process.env.KUBELAB_SCENARIOS?.split(' ').filter(Boolean) ?? [];
 if (!selectedScenarios.every((name) => Object.hasOwn(scenarios, name))) {
   throw new Error(`the scenarios are ${Object.keys(scenarios).join(', ')}`);
@@ -47,7 +47,7 @@ async function testRootfulDocker(t: Test): Promise<void> {
   await checkAppArmorProfile(t, shell);
 }
 
-async function rootless(t: Test): Promise<void> {
+async function testRootlessDocker(t: Test): Promise<void> {
   const exportDockerHost = 'export DOCKER_HOST=unix://$XDG_RUNTIME_DIR/docker.sock';
   const shell = guest.shell('ann', `${exportDockerHost}\n${shellPrelude('./.kubelab-rootless')}`);
   await shell(`systemd-run --user --unit docker -p Delegate=yes -p Type=notify -p NotifyAccess=all \\

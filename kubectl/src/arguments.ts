@@ -20,12 +20,12 @@ export class Arguments {
   readonly #values = new Map<string, string[]>();
 
   /** `unknownFlagHint` is appended to the error message for an unknown flag. */
-  constructor(raw: readonly string[], flags: readonly Flag[], unknownFlagHint: string) {
+  constructor(argv: readonly string[], flags: readonly Flag[], unknownFlagHint: string) {
     const knownFlags = flags.map((flag) => {
       const [, short, name = '', value = ''] = /^(?:-(\w), )?--([\w-]+)(.*)/.exec(flag) ?? [];
       return { short, name, value, takesValue: value.startsWith('=') };
     });
-    const remainingArgs = [...raw];
+    const remainingArgs = [...argv];
     for (let arg = remainingArgs.shift(); arg !== undefined; arg = remainingArgs.shift()) {
       const [, longName, assignedValue] = /^--([^=]+)(?:=(.*))?$/s.exec(arg) ?? [];
       if (arg === '--') this.command.push(...remainingArgs.splice(0));

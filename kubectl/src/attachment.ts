@@ -19,7 +19,7 @@ export async function waitForContainer(
 ): Promise<ContainerStatus | undefined> {
   let status: ContainerStatus | undefined;
   const deadlineMs = session.context.clock.monotonicMs() + timeoutMs;
-  const reached = await watchUntil(session, { kind: podKind, object: pod }, deadlineMs, (currentPod) => {
+  const isConditionMet = await watchUntil(session, { kind: podKind, object: pod }, deadlineMs, (currentPod) => {
     if (currentPod === undefined) throw new KubectlError(`pods "${pod.metadata.name}" not found`);
     const { containerStatuses = [], ephemeralContainerStatuses = [] } = currentPod.status ?? {};
     status = [...containerStatuses, ...ephemeralContainerStatuses].find(
@@ -27,7 +27,7 @@ export async function waitForContainer(
     );
     return Boolean(predicate(status));
   });
-  if (!reached) throw new KubectlError('timed out waiting for the condition');
+  if (!isConditionMet) throw new KubectlError('timed out waiting for the condition');
   return status;
 }
 

@@ -23,12 +23,12 @@ export const commonFlags = [
  */
 export async function builtInKubectl(
   baseContext: KubectlContext,
-  raw: readonly string[],
+  argv: readonly string[],
   extraVerbs: readonly Verb[] = [],
 ): Promise<number> {
   const context = { ...baseContext, verbs: [...ownVerbs, ...extraVerbs] };
   const errors: KubectlError[] = [];
-  await runCommand(context, raw, errors).catch((error: unknown) => errors.push(toKubectlError(error)));
+  await runCommand(context, argv, errors).catch((error: unknown) => errors.push(toKubectlError(error)));
   for (const { text, amongOthers } of errors)
     if (text !== '') context.terminal.progress(errors.length > 1 ? amongOthers : text);
   return errors.at(-1)?.exitCode ?? 0;
@@ -36,9 +36,9 @@ export async function builtInKubectl(
 
 type ContextWithVerbs = KubectlContext & { readonly verbs: readonly Verb[] };
 
-async function runCommand(context: ContextWithVerbs, raw: readonly string[], errors: KubectlError[]): Promise<void> {
+async function runCommand(context: ContextWithVerbs, argv: readonly string[], errors: KubectlError[]): Promise<void> {
   const { verbs } = context;
-  const { words, remainingArgs } = splitLeadingWords(raw);
+  const { words, remainingArgs } = splitLeadingWords(argv);
   const wantsHelp = words[0] === 'help';
   if (wantsHelp) words.shift();
   const verb = verbs.findLast(({ name }) =>
@@ -64,8 +64,8 @@ async function runCommand(context: ContextWithVerbs, raw: readonly string[], err
 }
 
 /** Returns the words before the first flag of a verb. The common flags may come between them. */
-function splitLeadingWords(raw: readonly string[]): { words: string[]; remainingArgs: string[] } {
-  const [words, globalFlags, rest]: [string[], string[], string[]] = [[], [], [...raw]];
+function splitLeadingWords(argv: readonly string[]): { words: string[]; remainingArgs: string[] } {
+  const [words, globalFlags, rest]: [string[], string[], string[]] = [[], [], [...argv]];
   for (let word = rest[0]; word !== undefined; word = rest[0]) {
     if (/^(-[nsv]|--v|--request-timeout|--namespace|--server|--as|--as-group)$/.test(word))
       globalFlags.push(...rest.splice(0, 2));
@@ -89,9 +89,9 @@ function stockKubectlHint({ command }: KubectlContext): string {
 
 function unknownCommand(context: ContextWithVerbs, [commandName, subcommandName]: readonly string[]): KubectlError {
   const { verbs } = context;
-  const related = verbs.map(titleOf).filter((title) => title.startsWith(`${commandName} `));
-  const supportedCommands = related.length > 0 ? related : new Set(verbs.map((verb) => titleOf(verb).split(' ')[0]));
-  const typedCommand = related.length > 0 ? `${commandName} ${subcommandName}` : commandName;
+  const subcommandTitles = verbs.map(titleOf).filter((title) => title.startsWith(`${commandName} `));
+  const supportedCommands = subcommandTitles.length > 0 ? subcommandTitles : new Set(verbs.map((verb) => titleOf(verb).split(' ')[0]));
+  const typedCommand = subcommandTitles.length > 0 ? `${commandName} ${subcommandName}` : commandName;
   return new KubectlError(
     `unknown command "${typedCommand}" for the built-in kubectl, which supports: ${[...supportedCommands].join(', ')}.\n${stockKubectlHint(context)}`,
   );
@@ -112,8 +112,8 @@ function formatCommandList(context: ContextWithVerbs, group: string): string {
 }
 
 function formatVerbHelp(context: ContextWithVerbs, verb: Verb): string {
-  const related = context.verbs.filter((candidate) => candidate === verb || candidate.name.startsWith(`${verb.name} `));
-  const usages = related.map((candidate) =>
+  const relatedVerbs = context.verbs.filter((candidate) => candidate === verb || candidate.name.startsWith(`${verb.name} `));
+  const usages = relatedVerbs.map((candidate) =>
     `  ${programName(context)} ${titleOf(candidate)} ${candidate.usage}`.trimEnd(),
   );
   return [

@@ -28,15 +28,15 @@ export async function changeContainers(
 ): Promise<void> {
   refuseAllWithSelector(session);
   const globParts = (session.args.allValues('containers').at(-1) ?? '*').split('*');
-  const pattern = new RegExp(`^${globParts.map((part) => part.replace(/\W/g, '\\$&')).join('.*')}$`);
+  const namePattern = new RegExp(`^${globParts.map((part) => part.replace(/\W/g, '\\$&')).join('.*')}$`);
   const selectedObjects = await readSelectedObjects(session, { objectArgs });
   if (session.errors.length > 0) return;
   await session.tryEach(selectedObjects, async (target) => {
     const { kind, object } = target;
-    const desired = deepClone(session.recorded(object));
+    const desired = deepClone(session.withChangeCause(object));
     const { containers, initContainers } = podSpecOf({ kind, object: desired });
     change(
-      [...containers, ...initContainers].filter(({ name }) => pattern.test(name)),
+      [...containers, ...initContainers].filter(({ name }) => namePattern.test(name)),
       { kind, object: desired },
     );
     const { type, patch } = threeWayPatch(kind, { original: object, desired, live: object }) ?? {};

@@ -6,7 +6,7 @@ import type { Clock, Timers } from '@kubelab/world';
 /** Everything that the built-in kubectl needs from its environment. Nothing here depends on Node.js. */
 export interface KubectlContext {
   /** Returns a connection to the cluster's endpoint, or to the apiserver at the URL of `--server`. */
-  reach(server: string | undefined): ServerLink;
+  connectionTo(server: string | undefined): ServerLink;
   /** kubelab's version. */
   readonly version: string;
   /**

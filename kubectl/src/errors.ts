@@ -34,14 +34,14 @@ export function toKubectlError(error: unknown, messagePrefix = ''): KubectlError
   if (error instanceof KubectlError) return error;
   if (error instanceof JsonPathError) return new KubectlError(error.message);
   if (!(error instanceof ApiError)) throw error;
-  const reason = error.reason === '' ? '' : ` (${error.reason})`;
-  const plain = new KubectlError(`${messagePrefix}${error.message}`, { prefix: `Error from server${reason}: ` });
-  if (error.reason !== 'Invalid') return plain;
+  const reasonSuffix = error.reason === '' ? '' : ` (${error.reason})`;
+  const plainError = new KubectlError(`${messagePrefix}${error.message}`, { prefix: `Error from server${reasonSuffix}: ` });
+  if (error.reason !== 'Invalid') return plainError;
   const { kind, name = '', causes = [] } = error.status.details ?? {};
   const causeLines = [...new Set(causes.map(({ field = '', message }) => `${field}: ${message}`))];
   const causeText = causeLines.length > 1 ? causeLines.map((line) => `\n* ${line}`).join('') : (causeLines[0] ?? error.message);
   const prefix = `The ${kind ? `${kind} "${name}"` : 'request'} is invalid: `;
-  return new KubectlError(causeText, { prefix, amongOthers: plain.text });
+  return new KubectlError(causeText, { prefix, amongOthers: plainError.text });
 }
 
 /** Returns a handler for `catch` that adds `error when ACTION "FILE"` to the server's message. */

@@ -12,8 +12,8 @@ function lastSeenMs({ series, lastTimestamp, eventTime }: EventFields): number {
  */
 export function sortOldestFirst<T extends EventFields>(events: readonly T[]): T[] {
   const lastSeenSecond = (event: T) => Math.floor(lastSeenMs(event) / 1000) || 0;
-  const revision = ({ metadata }: T) => Number(metadata?.resourceVersion) || 0;
-  return events.toSorted((a, b) => lastSeenSecond(a) - lastSeenSecond(b) || revision(a) - revision(b));
+  const revisionOf = ({ metadata }: T) => Number(metadata?.resourceVersion) || 0;
+  return events.toSorted((a, b) => lastSeenSecond(a) - lastSeenSecond(b) || revisionOf(a) - revisionOf(b));
 }
 
 /** Formats an Event's age as `5s`, or as `5s (x3 over 2m)` for an Event that recurs. */

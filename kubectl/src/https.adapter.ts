@@ -98,7 +98,7 @@ function sendInput(socket: WebSocket, stdio: Stdio, { stdin: hasStdin, tty }: St
   const { stdin, stdout } = stdio;
   const encodeFrame = (channel: number, bytes: Uint8Array) => Buffer.concat([Uint8Array.of(channel), bytes]);
   const setRaw = (isRaw: boolean) => tty && stdin instanceof ReadStream && stdin.setRawMode(isRaw);
-  const resize = () => {
+  const sendSize = () => {
     if (!tty || !(stdout instanceof WriteStream)) return;
     socket.send(
       encodeFrame(channels.resize, Buffer.from(JSON.stringify({ Width: stdout.columns, Height: stdout.rows }))),
@@ -110,11 +110,11 @@ function sendInput(socket: WebSocket, stdio: Stdio, { stdin: hasStdin, tty }: St
   };
   const sendEof = () => socket.send(Uint8Array.of(closeChannel, channels.stdin));
   setRaw(true);
-  resize();
-  stdout.on('resize', resize);
+  sendSize();
+  stdout.on('resize', sendSize);
   stdin.on('data', forwardInput).on('end', sendEof);
   return () => {
-    stdout.off('resize', resize);
+    stdout.off('resize', sendSize);
     stdin.off('data', forwardInput).off('end', sendEof).pause();
     setRaw(false);
   };

@@ -4,7 +4,7 @@ import { doubleQuoted, looksLikeNonString } from './yaml-output.js';
 
 const bareKeyPattern = /^[\p{L}\p{N}_]([\p{L}\p{N}_./-]*[\p{L}\p{N}_])?$/u;
 /** Go reads these words as booleans, null or numbers. */
-const reservedKey = /^([tfyn]|true|false|yes|no|on|off|null|nan|inf|infinity)$/i;
+const reservedKeyPattern = /^([tfyn]|true|false|yes|no|on|off|null|nan|inf|infinity)$/i;
 const unprintable = /["\\]|[^ \t\p{L}\p{M}\p{N}\p{P}\p{S}]/gu;
 
 /** Formats a value as a KYAML document, without a trailing line break. */
@@ -28,7 +28,7 @@ function render(value: unknown, indent: string): string {
 }
 
 function renderKey(key: string): string {
-  return bareKeyPattern.test(key) && !reservedKey.test(key) && !looksLikeNonString(key) ? key : quote(key);
+  return bareKeyPattern.test(key) && !reservedKeyPattern.test(key) && !looksLikeNonString(key) ? key : quote(key);
 }
 
 function quote(text: string): string {

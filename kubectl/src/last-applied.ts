@@ -42,13 +42,13 @@ export function withUpdatedLastApplied({ kind, object }: ObjectWithKind): Object
 export function lastAppliedOf({ kind, object }: ObjectWithKind): JsonObject | undefined {
   const { annotations, managedFields = [] } = object.metadata;
   const text = annotations?.[lastAppliedAnnotation];
-  const recorded = text === undefined ? undefined : parseAnnotation(text || '{}');
+  const recordedManifest = text === undefined ? undefined : parseAnnotation(text || '{}');
   const entryOf = (name: string) => managedFields.find(({ manager }) => manager === name);
   const serverSideEntry = entryOf(serverSideManager);
-  if (serverSideEntry === undefined || (entryOf(applyManager)?.time ?? '') > (serverSideEntry.time ?? '')) return recorded;
+  if (serverSideEntry === undefined || (entryOf(applyManager)?.time ?? '') > (serverSideEntry.time ?? '')) return recordedManifest;
   const otherSets = managedFields.filter((other) => other !== serverSideEntry).map(({ fieldsV1 }) => fieldsV1);
   const ownedFields = membersOf(serverSideEntry.fieldsV1).length === 0 ? {} : extractOwnedFields(object, serverSideEntry.fieldsV1, otherSets);
-  return strategicMergePatch(kind.schema, recorded ?? {}, ownedFields);
+  return strategicMergePatch(kind.schema, recordedManifest ?? {}, ownedFields);
 }
 
 function parseAnnotation(text: string): JsonObject {

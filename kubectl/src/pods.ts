@@ -58,14 +58,14 @@ export async function resolvePods(
   const { items } = await client
     .for<Pod>(podKind)
     .list({ namespace, labelSelector: labelSelectorText(selector) });
-  const rank = ({ metadata, status }: Pod) => {
+  const sortKeyOf = ({ metadata, status }: Pod) => {
     const isReady = status?.conditions?.some(
       (condition) => condition.type === 'Ready' && condition.status === 'True',
     );
     const penalties = [metadata.deletionTimestamp !== undefined, status?.phase !== 'Running', !isReady];
     return `${penalties.map(Number).join('')}${metadata.creationTimestamp}`;
   };
-  const [bestPod, ...otherPods] = items.toSorted((a, b) => Number(rank(a) > rank(b)) - Number(rank(a) < rank(b)));
+  const [bestPod, ...otherPods] = items.toSorted((a, b) => Number(sortKeyOf(a) > sortKeyOf(b)) - Number(sortKeyOf(a) < sortKeyOf(b)));
   if (bestPod === undefined) throw new KubectlError(`${reference} has no pods`);
   return [bestPod, ...otherPods];
 }

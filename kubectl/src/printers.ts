@@ -78,7 +78,7 @@ export function createObjectPrinter(
   const output = args.text('output') ?? '';
   const filterManagedFields = (value: KubeObject | ObjectList) =>
     args.isEnabled('show-managed-fields') ? value : withoutManagedFields(value);
-  let printed = 0;
+  let printedCount = 0;
   const [, format = output.toLowerCase(), template = ''] =
     /^(jsonpath[\w-]*|(?:go-)?template)=(.*)/s.exec(output) ?? [];
   switch (format) {
@@ -87,7 +87,7 @@ export function createObjectPrinter(
     case 'json':
       return (value) => terminal.print(jsonOutput(filterManagedFields(value)));
     case 'yaml':
-      return (value) => terminal.print(`${printed++ > 0 ? '---\n' : ''}${yamlOutput(filterManagedFields(value))}`);
+      return (value) => terminal.print(`${printedCount++ > 0 ? '---\n' : ''}${yamlOutput(filterManagedFields(value))}`);
     case 'kyaml':
       return (value) => terminal.print(kyamlOutput(filterManagedFields(value)));
     case 'name':

@@ -28,10 +28,10 @@ export function loggedTransport(
     ) =>
     async (request: ApiRequest) => {
       const startedMs = clock.monotonicMs();
-      const pairs = Object.entries(request.query ?? {}).flatMap(([name, value]) =>
+      const queryParams = Object.entries(request.query ?? {}).flatMap(([name, value]) =>
         value ? `${name}=${value}` : [],
       );
-      const url = `${server}${request.path}${pairs.length > 0 ? '?' : ''}${pairs.join('&')}`;
+      const url = `${server}${request.path}${queryParams.length > 0 ? '?' : ''}${queryParams.join('&')}`;
       logBody('Request', request.body);
       const response = await send(request);
       const tookMs = Math.round(clock.monotonicMs() - startedMs);

@@ -35,7 +35,7 @@ export function hasRollouts({ group, kind }: KindInfo): boolean {
 }
 
 /** Returns the revisions of a workload, the oldest first. */
-export async function revisionsOf(session: Session, { kind, object }: ObjectWithKind): Promise<Revision[]> {
+export async function listRevisions(session: Session, { kind, object }: ObjectWithKind): Promise<Revision[]> {
   const { namespace, uid } = object.metadata;
   const revisionKind =
     kind.kind === 'Deployment' ? replicaSetKind : knownKind('apps', 'v1', 'ControllerRevision');

@@ -82,7 +82,7 @@ export class Session {
     if (server !== undefined && !(URL.canParse(server) && server.startsWith('https://')))
       throw new KubectlError(`--server must be a URL such as https://127.0.0.1:6444, not "${server}"`);
     this.impersonation = impersonationHeaders(args);
-    const link = context.reach(server?.replace(/\/$/, ''));
+    const link = context.connectionTo(server?.replace(/\/$/, ''));
     const loggingTransport = loggedTransport(context, link, args.integer('v') ?? 0);
     const transport = withTimeout(loggingTransport, context.timers, args.text('request-timeout'));
     if (args.text('record'))
@@ -170,7 +170,7 @@ export class Session {
   }
 
   /** With `--record`, adds the command line as the cause of the change. */
-  recorded(object: KubeObject): KubeObject {
+  withChangeCause(object: KubeObject): KubeObject {
     if (!this.args.isEnabled('record')) return object;
     const cause = ['kubectl', this.#title, ...this.args.positionals, ...this.args.givenFlags].join(' ');
     const annotations = { ...object.metadata.annotations, 'kubernetes.io/change-cause': cause };
@@ -237,15 +237,15 @@ export class Session {
     patch: unknown,
     fieldValidation?: string,
   ): Promise<ObjectWithKind> {
-    if (this.dryRun === 'client') return { kind, object: patchedLocally({ kind, object }, type, patch) };
-    const patched = await this.requestObject({
+    if (this.dryRun === 'client') return { kind, object: patchLocally({ kind, object }, type, patch) };
+    const patchedObject = await this.requestObject({
       method: 'PATCH',
       path: this.pathOf(kind, object.metadata.namespace, object.metadata.name),
       query: { fieldValidation },
       headers: { 'content-type': patchTypes[type] },
       body: encoder.encode(goJson(patch)),
     });
-    return { kind, object: patched };
+    return { kind, object: patchedObject };
   }
 
   /** The suffix for the message of a write, such as ` (dry run)`. */
@@ -267,18 +267,18 @@ export class Session {
 
   /** Creates an object in the namespace of the command, and reports it. */
   async create(kind: KindInfo, object: KubeObject, outcome = 'created'): Promise<void> {
-    this.report(await this.write('POST', this.placed(kind, object)), outcome);
+    this.report(await this.write('POST', this.withNamespace(kind, object)), outcome);
   }
 
   /** Gives a new object the namespace of the command. */
-  placed(kind: KindInfo, object: KubeObject): ObjectWithKind {
+  withNamespace(kind: KindInfo, object: KubeObject): ObjectWithKind {
     const isClientDryRun = this.dryRun === 'client';
     // A printed manifest has a namespace only if the user specified one.
     const namespace =
       kind.namespaced && (!isClientDryRun || this.args.text('namespace')) ? this.namespace : undefined;
-    const placed =
+    const namespacedObject =
       namespace === undefined ? object : { ...object, metadata: { namespace, ...object.metadata } };
-    return { kind, object: placed };
+    return { kind, object: namespacedObject };
   }
 
   /** Creates an object with the name of the only argument. */
@@ -299,7 +299,7 @@ export class Session {
   }
 }
 
-function patchedLocally({ kind, object }: ObjectWithKind, type: PatchType, patch: unknown): KubeObject {
+function patchLocally({ kind, object }: ObjectWithKind, type: PatchType, patch: unknown): KubeObject {
   if (type === 'strategic' && kind.schema === '')
     throw new KubectlError(
       `strategic merge patch is not supported for ${object.apiVersion}, Kind=${kind.kind} locally, try --type merge`,

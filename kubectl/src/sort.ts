@@ -10,13 +10,13 @@ export function sortedBy<T extends { readonly object: KubeObject }>(
   if (path === undefined || items.length === 0) return items;
   const findField = compileFieldPath(path);
   const keyedItems = items.map((item) => ({ item, key: findField(item.object)[0] }));
-  const present = keyedItems.filter(({ key }) => key !== undefined);
-  if (present.length === 0)
+  const itemsWithField = keyedItems.filter(({ key }) => key !== undefined);
+  if (itemsWithField.length === 0)
     throw new KubectlError(
       `couldn't find any field with path ${JSON.stringify(normalizeJsonPath(path))} in the list of objects`,
     );
   const itemsWithoutField = keyedItems.filter(({ key }) => key === undefined).reverse();
-  return [...itemsWithoutField, ...present.sort((a, b) => compareKeys(a.key, b.key, path))].map(({ item }) => item);
+  return [...itemsWithoutField, ...itemsWithField.sort((a, b) => compareKeys(a.key, b.key, path))].map(({ item }) => item);
 }
 
 function compareKeys(a: unknown, b: unknown, path: string): number {

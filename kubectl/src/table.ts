@@ -44,11 +44,11 @@ export function tableFormat(kind: KindInfo, args: Arguments, showsKind: boolean)
         (cell, index) =>
           `${showsKind && definitions[index]?.format === 'name' ? `${typeName(kind)}/` : ''}${cellText(cell)}`,
       );
-      const pairs = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
+      const labelPairs = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
       return buildRow(
         namespace,
         [...cellTexts.filter(isShown), ...labelKeys.map((key) => getField(labels, key) ?? '')],
-        pairs.sort().join(',') || '<none>',
+        labelPairs.sort().join(',') || '<none>',
       );
     });
     const titles = [

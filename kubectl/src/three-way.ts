@@ -35,7 +35,7 @@ const definedKeysOf = (map: JsonObject) => Object.keys(map).filter((key) => map[
 const removedKeys = (from: JsonObject, to: JsonObject) =>
   definedKeysOf(from).filter((key) => getField(to, key) === undefined);
 
-function removals({ original, desired }: Versions<JsonObject>): JsonObject {
+function deletionPatch({ original, desired }: Versions<JsonObject>): JsonObject {
   return Object.fromEntries(removedKeys(original, desired).map((key) => [key, null]));
 }
 
@@ -44,7 +44,7 @@ function fieldVersionsOf({ original, desired, live }: Versions<JsonObject>, key:
 }
 
 function jsonMergePatch(versions: Versions<JsonObject>): JsonObject {
-  const patch = removals(versions);
+  const patch = deletionPatch(versions);
   for (const key of definedKeysOf(versions.desired)) {
     const { original, desired, live } = fieldVersionsOf(versions, key);
     if (isObject(desired) && (isObject(live) || !isEmpty(desired))) {
@@ -56,7 +56,7 @@ function jsonMergePatch(versions: Versions<JsonObject>): JsonObject {
 }
 
 function diffMaps(typeName: string, versions: Versions<JsonObject>): JsonObject {
-  const patch = removals(versions);
+  const patch = deletionPatch(versions);
   for (const key of definedKeysOf(versions.desired)) {
     const { original, desired, live } = fieldVersionsOf(versions, key);
     const field = objectType(typeName).get(key);
@@ -109,20 +109,20 @@ function diffLists(field: Field, versions: Versions<unknown[]>): JsonObject {
     });
     return isEmpty(patch) ? [] : [{ ...pickMergeKey(item), ...patch }];
   });
-  const removed = [...earlier.keys()]
+  const removedItems = [...earlier.keys()]
     .filter((key) => !wanted.has(key))
     .sort()
     .map((key) => earlier.get(key));
-  if (changedItems.length + removed.length === 0 && deepEqual([...wanted.keys()], [...live.keys()])) return {};
+  if (changedItems.length + removedItems.length === 0 && deepEqual([...wanted.keys()], [...live.keys()])) return {};
   const entries =
     mergeKey === undefined
       ? {
           [name]: changedItems,
-          [`$deleteFromPrimitiveList/${name}`]: removed,
+          [`$deleteFromPrimitiveList/${name}`]: removedItems,
           [`$setElementOrder/${name}`]: versions.desired,
         }
       : {
-          [name]: [...changedItems, ...removed.map((item) => ({ ...pickMergeKey(item), $patch: 'delete' }))],
+          [name]: [...changedItems, ...removedItems.map((item) => ({ ...pickMergeKey(item), $patch: 'delete' }))],
           [`$setElementOrder/${name}`]: versions.desired.map(pickMergeKey),
         };
   return Object.fromEntries(Object.entries(entries).filter(([, list]) => list.length > 0));

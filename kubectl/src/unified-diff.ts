@@ -16,21 +16,21 @@ export function unifiedHunks({
 }): string[] {
   const prefixLines = (prefix: string, text: string) =>
     (text.match(/.*\n|.+/g) ?? []).map((line) => prefix + line.replace('\n', ''));
-  const [removed, addedLines] = [prefixLines('-', before), prefixLines('+', after)];
+  const [removedLines, addedLines] = [prefixLines('-', before), prefixLines('+', after)];
   const hunks = structuredPatch('', '', before, after, '', '', { context: 3, maxEditLength: editsMax })
     ?.hunks ?? [
     {
       oldStart: 1,
-      oldLines: removed.length,
+      oldLines: removedLines.length,
       newStart: 1,
       newLines: addedLines.length,
-      lines: [...removed, ...addedLines],
+      lines: [...removedLines, ...addedLines],
     },
   ];
-  const range = (start: number, count: number) =>
+  const formatRange = (start: number, count: number) =>
     count === 1 ? start : `${count === 0 ? start - 1 : start},${count}`;
   return hunks.flatMap(({ oldStart, oldLines, newStart, newLines, lines }) => [
-    `@@ -${range(oldStart, oldLines)} +${range(newStart, newLines)} @@`,
+    `@@ -${formatRange(oldStart, oldLines)} +${formatRange(newStart, newLines)} @@`,
     ...lines,
   ]);
 }

@@ -3,7 +3,7 @@ import { ConnectionError, KubectlError } from './contract.js';
 import { timeoutMsMax } from './request-timeout.js';
 import type { ObjectWithKind, Session } from './session.js';
 
-const retryMs = 500;
+const retryDelayMs = 500;
 
 /** Returns the monotonic time at which `--timeout` ends, or Infinity if the flag is missing or 0. */
 export function deadlineOf({ args, context }: Session): number {
@@ -44,7 +44,7 @@ export async function watchUntil<T extends KubeObject>(
   try {
     while (!(await listAndWatch().catch(ignoreTransient))) {
       if (controller.signal.aborted) return false;
-      await timers.sleep(retryMs);
+      await timers.sleep(retryDelayMs);
     }
     return true;
   } finally {

@@ -14,12 +14,12 @@ export function userFiles(disk: Disk, resolve: (path: string) => string): Kubect
     throw error;
   };
   const listNames = (path: string) => disk.list(resolve(path)).catch(ignoreCode('notDirectory'));
-  const pathsIn = async (folder: string, names: readonly string[], remainingDepth: number): Promise<string[]> => {
+  const collectPaths = async (folder: string, names: readonly string[], remainingDepth: number): Promise<string[]> => {
     const paths: string[] = [];
     for (const path of names.map((name) => `${folder.replace(/\/$/, '')}/${name}`)) {
       const childNames = remainingDepth > 0 ? await listNames(path).catch(ignoreCode('notFound')) : undefined;
       if (childNames !== undefined && remainingDepth === 1) throw new KubectlError(`${path} is nested too deeply`);
-      paths.push(...(childNames === undefined ? [path] : await pathsIn(path, childNames, remainingDepth - 1)));
+      paths.push(...(childNames === undefined ? [path] : await collectPaths(path, childNames, remainingDepth - 1)));
     }
     return paths;
   };
@@ -29,7 +29,7 @@ export function userFiles(disk: Disk, resolve: (path: string) => string): Kubect
       const names = await listNames(rootPath);
       if (names === undefined) return [await readFile(rootPath)];
       const files: UserFile[] = [];
-      const paths = await pathsIn(rootPath, names, isRecursive ? depthMax : 0);
+      const paths = await collectPaths(rootPath, names, isRecursive ? depthMax : 0);
       for (path of paths.filter((candidate) => namePattern?.test(candidate) ?? true)) {
         // A dangling symlink is an error if it matches `namePattern`. Without a pattern, it is skipped.
         const size = await disk

@@ -10,7 +10,7 @@ export interface ClusterTimers {
   cancelAll(): void;
 }
 
-export function createClusterTimers(real: Timers): ClusterTimers {
+export function createClusterTimers(realTimers: Timers): ClusterTimers {
   const activeTimers = new Set<Timer>();
   let isStopped = false;
   const startTimer = (schedule: (untrack: () => void) => Timer): Timer => {
@@ -32,9 +32,9 @@ export function createClusterTimers(real: Timers): ClusterTimers {
       callback();
     };
   const timers: Timers = {
-    setTimeout: (callback, delayMs) => startTimer((untrack) => real.setTimeout(untrackThenCall(callback, untrack), delayMs)),
-    setInterval: (callback, periodMs) => startTimer(() => real.setInterval(callback, periodMs)),
-    setImmediate: (callback) => startTimer((untrack) => real.setImmediate(untrackThenCall(callback, untrack))),
+    setTimeout: (callback, delayMs) => startTimer((untrack) => realTimers.setTimeout(untrackThenCall(callback, untrack), delayMs)),
+    setInterval: (callback, periodMs) => startTimer(() => realTimers.setInterval(callback, periodMs)),
+    setImmediate: (callback) => startTimer((untrack) => realTimers.setImmediate(untrackThenCall(callback, untrack))),
     sleep: (delayMs, signal) =>
       new Promise((resolve, reject) => {
         if (signal?.aborted === true) {

@@ -55,7 +55,7 @@ export interface Host {
   readonly claimSubnet: ClaimSubnet;
   readonly apiserverOverrides?: ApiserverOverrides | undefined;
   /** Called last, when the cluster no longer uses the World. */
-  readonly released: () => void;
+  readonly onReleased: () => void;
 }
 
 export function checkStartOptions(options: StartOptions): CheckedOptions {
@@ -91,7 +91,7 @@ export async function runCluster(environment: Host, options: CheckedOptions): Pr
     await apiserver?.stop();
     subnet.release();
     await world.disk.remove(directory);
-    environment.released();
+    environment.onReleased();
   };
   const stop = () => {
     stopped ??= stopAll();
@@ -123,7 +123,7 @@ export async function runCluster(environment: Host, options: CheckedOptions): Pr
     const tools = createApplyTools(startup, internals.handler);
     controls = createControls(startup, tools, server, internals);
     if (options.podRules !== undefined) await controls.setPodRules(options.podRules);
-    await prepare(startup, tools, controls, objects);
+    await prepareCluster(startup, tools, controls, objects);
     return registerInternals(internals, {
       name: options.name,
       url: server,
@@ -234,7 +234,7 @@ async function startApi(
  * runs, and applies `objects`. The controller of Fault objects starts first, because `objects` may contain
  * Faults.
  */
-async function prepare(
+async function prepareCluster(
   startup: StartupState,
   tools: ApplyTools,
   { faults }: Controls,

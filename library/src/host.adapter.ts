@@ -30,22 +30,22 @@ export async function startAdaptedCluster(
       (name) =>
         `${name} must be 0 on Windows, where pods cannot run; for tests with pods, use WSL 2 or simulated nodes`,
     );
-  const real = createRealWorld({ host: checkedOptions.name });
-  const parent = resolve(checkedOptions.directory ?? tmpdir());
-  const directory = await mkdtemp(join(parent, `${checkedOptions.name}-`)).catch((error: unknown) => {
+  const realWorld = createRealWorld({ host: checkedOptions.name });
+  const parentDirectory = resolve(checkedOptions.directory ?? tmpdir());
+  const directory = await mkdtemp(join(parentDirectory, `${checkedOptions.name}-`)).catch((error: unknown) => {
     const reason = messageOf(error);
     throw new NamedOptionError('directory', (name) => `${name} must be a writable directory: ${reason}`);
   });
-  const { timers, cancelAll } = createClusterTimers(real.timers);
+  const { timers, cancelAll } = createClusterTimers(realWorld.timers);
   const starting = runCluster(
     {
       world: {
-        ...real,
+        ...realWorld,
         timers,
         kubernetesVersion: checkedOptions.kubernetesVersion,
         network: createInProcessNetwork(timers),
       },
-      released: cancelAll,
+      onReleased: cancelAll,
       directory,
       imageDirectory: resolve(checkedOptions.imageDirectory ?? defaultImageDirectory),
       writeLog: (line) => void process.stderr.write(line),

@@ -103,7 +103,7 @@ async function testPods(t: Test, cluster: Cluster, coreApi: CoreV1Api): Promise<
 
   const socket = connect({ host, port, localAddress });
   t.teardown(() => socket.destroy());
-  const received = buffer(socket);
+  const receivedBytes = buffer(socket);
   const assertStalls = async (fault: typeof earlyPartition, description: string) => {
     socket.write('a');
     await eventually(() => fault.hits === 1);
@@ -118,7 +118,7 @@ async function testPods(t: Test, cluster: Cluster, coreApi: CoreV1Api): Promise<
     'a partition stalls established connections',
   );
 
-  const reverse = await cluster.inject({
+  const reversePartition = await cluster.inject({
     kind: 'podPartition',
     from: clientToServer.to,
     to: clientToServer.from,
@@ -128,9 +128,9 @@ async function testPods(t: Test, cluster: Cluster, coreApi: CoreV1Api): Promise<
   const data = randomBytes(600_000);
   socket.end(data);
   // Skip the two bytes that the partition checks above have sent.
-  t.ok((await received).subarray(2).equals(data), 'a delay loses no bytes and keeps their order');
-  t.strictSame([reverse.hits, delayFault.hits], [0, 1]);
-  await reverse.heal();
+  t.ok((await receivedBytes).subarray(2).equals(data), 'a delay loses no bytes and keeps their order');
+  t.strictSame([reversePartition.hits, delayFault.hits], [0, 1]);
+  await reversePartition.heal();
 
   const udp = createSocket('udp4').bind(0, localAddress);
   t.teardown(() => udp.close());

@@ -81,10 +81,10 @@ const openHandles = () =>
     .sort();
 
 t.test('a cluster runs controllers, and stop() removes everything that it created', async (t) => {
-  const parent = mkdtempSync(join(tmpdir(), 'kubelab-library-'));
-  t.teardown(() => rmSync(parent, { recursive: true, force: true }));
+  const parentDirectory = mkdtempSync(join(tmpdir(), 'kubelab-library-'));
+  t.teardown(() => rmSync(parentDirectory, { recursive: true, force: true }));
   const handlesBefore = openHandles();
-  const cluster = await startCluster({ directory: parent, name: 'one' });
+  const cluster = await startCluster({ directory: parentDirectory, name: 'one' });
   const { path, object, text: yaml } = cluster.kubeconfig;
   t.equal(readFileSync(path, 'utf8'), yaml);
   t.equal(statSync(path).mode & 0o777, 0o600);
@@ -104,7 +104,7 @@ t.test('a cluster runs controllers, and stop() removes everything that it create
   await cluster.stop();
   await cluster.stop();
   t.type(await watch, SyntaxError, 'the response is complete');
-  t.strictSame(readdirSync(parent), [], 'no file is left');
+  t.strictSame(readdirSync(parentDirectory), [], 'no file is left');
   await eventually('nothing held', async () =>
     openHandles().join() === handlesBefore.join() ? true : undefined,
   ).catch(() => {});
@@ -171,8 +171,8 @@ t.test('a user from kubeconfigFor() has only the permissions that RBAC grants', 
   t.equal((await callApi(cluster, 'GET', podsPath, undefined, janeKubeconfig)).code, 403);
   const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'view' };
   const subjects = [{ kind: 'Group', name: 'devs', apiGroup: 'rbac.authorization.k8s.io' }];
-  const rbac = '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings';
-  await callApi(cluster, 'POST', rbac, { metadata: { name: 'devs' }, roleRef, subjects });
+  const bindingsPath = '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings';
+  await callApi(cluster, 'POST', bindingsPath, { metadata: { name: 'devs' }, roleRef, subjects });
   await eventually('jane may read', async () =>
     (await callApi(cluster, 'GET', podsPath, undefined, janeKubeconfig)).code === 200 ? true : undefined,
   );
@@ -250,14 +250,14 @@ for (const [options, message] of invalidOptions) {
 }
 
 t.test('startup fails if the port is in use, names the port, and leaves no files', async (t) => {
-  const parent = mkdtempSync(join(tmpdir(), 'kubelab-library-'));
-  t.teardown(() => rmSync(parent, { recursive: true, force: true }));
+  const parentDirectory = mkdtempSync(join(tmpdir(), 'kubelab-library-'));
+  t.teardown(() => rmSync(parentDirectory, { recursive: true, force: true }));
   const cluster = await startCluster({ controllers: false, scheduler: false });
   t.teardown(() => cluster.stop());
   const port = Number(new URL(cluster.url).port);
-  await t.rejects(startCluster({ port, directory: parent }), {
+  await t.rejects(startCluster({ port, directory: parentDirectory }), {
     code: 'addressInUse',
     message: new RegExp(`${port}`),
   });
-  t.strictSame(readdirSync(parent), []);
+  t.strictSame(readdirSync(parentDirectory), []);
 });

@@ -78,7 +78,7 @@ t.test('CRDs and manifests exist when startCluster() resolves', async (t) => {
   writeFileSync(pathOf('config/kustomization.yaml'), 'resources: [bases]');
   const env = ['default', 'override'].map((value) => ({ name: 'MESSAGE', value }));
   const template = { spec: { containers: [{ name: 'web', image: 'web', env }] } };
-  const repeating = { ...configMap, kind: 'PodTemplate', template };
+  const duplicateEnvTemplate = { ...configMap, kind: 'PodTemplate', template };
   const cluster = await startCluster({
     ...withoutScheduler,
     crds: [pathOf('config')],
@@ -86,8 +86,8 @@ t.test('CRDs and manifests exist when startCluster() resolves', async (t) => {
       pathOf('manifests'),
       pathOf('pod.yaml'),
       { ...configMap, data: { dropped: null } },
-      repeating,
-      repeating,
+      duplicateEnvTemplate,
+      duplicateEnvTemplate,
     ],
   });
   t.teardown(() => cluster.stop());

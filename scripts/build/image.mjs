@@ -34,7 +34,7 @@ const cachedPrograms = [...componentKinds, 'kubelab'];
 await Promise.all([import('./tab.mjs'), ...cachedPrograms.map(writeCodeCache)]);
 const cacheFiles = matchFiles(cachedPrograms.map((name) => `dist/${name}/*.cache`));
 for (const path of [...matchFiles(files), ...extraFiles, ...cacheFiles]) copyToOutput(path);
-for (const path of packagesOf(nativePackage))
+for (const path of findPackageFolders(nativePackage))
   cpSync(join(root, path), join(outputFolder, path), { recursive: true, filter: (source) => !unused.test(source) });
 const { containerStart } = await importSource('cli/src/features/compose/start-script.ts');
 writeFileSync(join(outputFolder, 'start'), containerStart(), { mode: 0o755 });
@@ -87,7 +87,7 @@ function globToRegExpSource(pattern) {
  * Folders of a package and its dependencies. Optional dependencies for other platforms are not installed, so
  * they are skipped.
  */
-function packagesOf(rootPackage) {
+function findPackageFolders(rootPackage) {
   const packageFolders = new Set();
   const pendingNames = [rootPackage];
   for (let name = pendingNames.pop(); name !== undefined; name = pendingNames.pop()) {

@@ -35,7 +35,7 @@ export function recordInputs(recordPath, moduleIds) {
   writeFileSync(recordPath, JSON.stringify({ hash: hashInputs(modules), modules }));
 }
 
-export function recordedInputs(recordPath) {
+export function readRecordedInputs(recordPath) {
   return JSON.parse(readFileSync(recordPath, 'utf8')).modules.map((path) => join(root, path));
 }
 

@@ -34,7 +34,7 @@ export function lazyParts(paths) {
     resolveId: { filter: { id: /\?original$/ }, handler: (id) => id },
     load(id) {
       if (id.endsWith(originalSuffix)) return readWithoutTypes(id.slice(0, -originalSuffix.length));
-      return paths.includes(id) ? proxyOf(id) : null;
+      return paths.includes(id) ? lazyProxySource(id) : null;
     },
     buildEnd(error) {
       const unknown = paths.find((path) => this.getModuleInfo(path) === null);
@@ -50,7 +50,7 @@ export function lazyParts(paths) {
   };
 }
 
-function proxyOf(path) {
+function lazyProxySource(path) {
   const { body } = parseSync(path, readWithoutTypes(path)).program;
   const stubs = body
     .filter(({ type }) => type.startsWith('Export'))

@@ -12,7 +12,7 @@ const licenseFilePattern = /^(licen[cs]e|copying|notice|copyright)/i;
  * for modules of the bundler. Throws if a package has no licence text.
  */
 export function collectLicenses(modules) {
-  const packages = [...new Set(modules.flatMap(packageOf))].map(readPackageLicense);
+  const packages = [...new Set(modules.flatMap(packageFolderOf))].map(readPackageLicense);
   const packagesById = new Map(packages.map((packageInfo) => [`${packageInfo.name} ${packageInfo.version}`, packageInfo]));
   const sections = [...packagesById]
     .sort(([a], [b]) => (a < b ? -1 : 1))
@@ -20,7 +20,7 @@ export function collectLicenses(modules) {
   return `This program contains the following packages.\n\n${sections.join('\n')}`;
 }
 
-function packageOf(module) {
+function packageFolderOf(module) {
   const [, bundler] = /^\0(vite|rolldown)\//.exec(module) ?? [];
   if (bundler !== undefined) return [join(nodeModules, bundler)];
   const [, folder] = /^(.*\/node_modules\/(?:@[^/]+\/)?[^/]+)\//.exec(module) ?? [];

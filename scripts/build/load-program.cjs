@@ -81,7 +81,7 @@ const checksumOf = (code) => crc32(code, crc32(`${process.version} ${process.arc
 /** The code is followed by its checksum, and by a byte that is 1 if it is provisional. */
 const trailerBytes = 5;
 
-function readIfWhole(path) {
+function readCodeCache(path) {
   try {
     const contents = readFileSync(path);
     const codeEnd = contents.length - trailerBytes;
@@ -117,7 +117,7 @@ process.once('exit', () => {
 /** `text` is the content of the file at `path`. */
 function compileWithCache(path, text) {
   const cachePath = `${path}.cache`;
-  const codeCache = readIfWhole(cachePath);
+  const codeCache = readCodeCache(cachePath);
   const source = `(function (exports, require, module, __filename, __dirname) { ${text}\n})`;
   const options = {
     filename: pathToFileURL(path).href,

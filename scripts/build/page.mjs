@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'no
 import { join } from 'node:path';
 import { brotliCompressSync, constants, gzipSync } from 'node:zlib';
 import { root } from '../prepare.mjs';
-import { collectInputs, inputsAreUnchanged, recordedInputs, recordInputs } from './inputs.mjs';
+import { collectInputs, inputsAreUnchanged, readRecordedInputs, recordInputs } from './inputs.mjs';
 import { licensesFile, collectLicenses } from './licenses.mjs';
 import { workspaceSources } from './sources.mjs';
 
@@ -24,8 +24,8 @@ function listFiles(folder) {
 
 function isUpToDate() {
   if (!existsSync(join(site, 'index.html')) || !inputsAreUnchanged(inputsRecordPath)) return false;
-  const recorded = new Set(recordedInputs(inputsRecordPath));
-  return sourceFiles.every((path) => recorded.has(path));
+  const recordedPaths = new Set(readRecordedInputs(inputsRecordPath));
+  return sourceFiles.every((path) => recordedPaths.has(path));
 }
 
 async function buildDashboard() {

@@ -16,7 +16,7 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { decode } from '@jridgewell/sourcemap-codec';
 import { rolldown } from 'rolldown';
 import { root } from '../prepare.mjs';
-import { collectInputs, inputsAreUnchanged, recordedInputs, recordInputs } from './inputs.mjs';
+import { collectInputs, inputsAreUnchanged, readRecordedInputs, recordInputs } from './inputs.mjs';
 import { licensesFile, collectLicenses } from './licenses.mjs';
 import { compiledPath, importSource, sourcePath, typescript, workspaceSources } from './sources.mjs';
 
@@ -91,7 +91,7 @@ const entryPlugin = (name) => {
   };
 };
 
-const programOf = new Map(Object.entries(programs).map(([name, main]) => [join(root, main), name]));
+const programsByPath = new Map(Object.entries(programs).map(([name, main]) => [join(root, main), name]));
 const siblingProgram = /new URL\('([^']+-main\.js)', import\.meta\.url\)/g;
 
 const rootMark = 'project-root:';
@@ -109,7 +109,7 @@ const modulePathsPlugin = {
       const url = (projectPath) => `new URL(${JSON.stringify(rootMark + projectPath)}, import.meta.url)`;
       const code = source
         .replaceAll(siblingProgram, (text, file) => {
-          const program = programOf.get(resolve(root, dirname(compiledFile), file));
+          const program = programsByPath.get(resolve(root, dirname(compiledFile), file));
           return program === undefined ? text : url(`dist/${program}.mjs`);
         })
         .replaceAll(/(?<!"project-root:[^"]+", )import\.meta\.url/g, `${url(compiledFile)}.href`);
@@ -236,5 +236,5 @@ for (const name of stale.flatMap(programsIn)) {
     rmSync(join(outputFolder, file), { recursive: true, force: true });
 }
 await buildAll(stale);
-const bundledModules = bundles.flatMap((name) => recordedInputs(modulesFile(name)));
+const bundledModules = bundles.flatMap((name) => readRecordedInputs(modulesFile(name)));
 writeFileSync(join(outputFolder, licensesFile), collectLicenses(bundledModules));

@@ -35,8 +35,8 @@ const exportedSources = new Map(
 
 /** Throws instead of letting the bundler fall back to output of tsc, which a new clone lacks. */
 function resolveExport(specifier) {
-  const pattern = exportedSources.get(`${posix.dirname(specifier)}/*`);
-  const path = exportedSources.get(specifier) ?? pattern?.replace('*', posix.basename(specifier));
+  const wildcardTarget = exportedSources.get(`${posix.dirname(specifier)}/*`);
+  const path = exportedSources.get(specifier) ?? wildcardTarget?.replace('*', posix.basename(specifier));
   if (path === undefined) throw new Error(`no workspace exports '${specifier}'`);
   return path;
 }

@@ -5,8 +5,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-const programs = new URL(import.meta.url.replace(/\/dist\/.*/, '/dist/'));
-const root = fileURLToPath(new URL('..', programs));
+const distUrl = new URL(import.meta.url.replace(/\/dist\/.*/, '/dist/'));
+const root = fileURLToPath(new URL('..', distUrl));
 /**
  * The line tables that programs.mjs wrote, by bundle file. Each bundled line has two numbers: the index of
  * its source file, and its source line.
@@ -33,5 +33,5 @@ Error.prepareStackTrace = (error, frames) =>
   [String(error), ...frames.map((frame) => `    at ${frame}`)]
     .join('\n')
     .replaceAll(/(file:[^\s()]+\.[cm]js):(\d+):\d+/g, (location, file, line) =>
-      file.startsWith(programs.href) ? sourceOf(file, Number(line)) : location,
+      file.startsWith(distUrl.href) ? sourceOf(file, Number(line)) : location,
     );

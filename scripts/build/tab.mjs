@@ -142,22 +142,22 @@ const { output } = await bundle.write({
   minify: !process.argv.includes('--readable'),
 });
 await bundle.close();
-const re2js = join(root, 'node_modules/re2js/build/index.js');
-const patterns = await rolldown({ input: re2js, platform: 'browser' });
-await patterns.write({
+const re2jsPath = join(root, 'node_modules/re2js/build/index.js');
+const regexBundle = await rolldown({ input: re2jsPath, platform: 'browser' });
+await regexBundle.write({
   file: join(outputFolder, 'patterns.js'),
   format: 'iife',
   name: 're2js',
   strict: true,
   minify: true,
 });
-await patterns.close();
+await regexBundle.close();
 const modules = output
   .flatMap((chunk) => Object.entries(chunk.modules))
   .filter(([, { renderedLength }]) => renderedLength > 0);
 writeFileSync(
   join(outputFolder, licensesFile),
-  collectLicenses([re2js, ...modules.map(([id]) => id)]) + readFileSync(join(root, 'tab/jq-licenses.txt'), 'utf8'),
+  collectLicenses([re2jsPath, ...modules.map(([id]) => id)]) + readFileSync(join(root, 'tab/jq-licenses.txt'), 'utf8'),
 );
 const descriptionsFolder = join(root, 'packages/api/dist/src/descriptions');
 const require = createRequire(join(descriptionsFolder, 'texts.js'));

@@ -9,7 +9,7 @@ const manualIndex = 'docs/README.md';
 const indexedPagePattern = /^docs\/(?!README|course\/|design\/decisions\/).*\.md$/;
 const linkPattern = /(?:\]\(|\bsrc(?:set)?=")(?!https?:)([^)#"\s]*)#?([^)"\s]*)[)"]/g;
 /** A page's path in a message, a comment or plain text. URLs and Markdown links do not match. */
-const pagePath =
+const pagePathPattern =
   /(?<![\w./-]|\]\()(?:\.\.\/)*(docs\/[\w/-]+\.md|(?:\.ci|bench|cli|e2e|examples|packages|scripts|services|sim)\/[\w/-]*README\.md)#?((?<=#)[\w-]+)?/g;
 
 /** Yields `[path, line, message]`. */
@@ -37,7 +37,7 @@ function linksOf(page, text) {
 
 function* findBrokenReferences(root, path, text) {
   const links = path.endsWith('.md') ? linksOf(path, text) : [];
-  const mentions = [...text.matchAll(pagePath)].map(({ 1: target, 2: anchor, index }) => ({
+  const mentions = [...text.matchAll(pagePathPattern)].map(({ 1: target, 2: anchor, index }) => ({
     target,
     anchor,
     index,

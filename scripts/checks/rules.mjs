@@ -182,8 +182,8 @@ function checkImports(workspace, name, lines) {
     if (target === null) return;
     const importedWorkspace = target[2] === undefined ? workspaceOf(target[1]) : 'library';
     if (importedWorkspace === workspace || name.includes('/test/')) return;
-    const importerRank = rank(workspace);
-    const importedRank = rank(importedWorkspace);
+    const importerRank = rankOf(workspace);
+    const importedRank = rankOf(importedWorkspace);
     if (importedRank < importerRank) return;
     report(name, index + 1, `imports ${importedWorkspace}: imports go down only (docs/architecture.md)`);
   });
@@ -220,7 +220,7 @@ function packageName(workspace) {
   return existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')).name : undefined;
 }
 
-function rank(workspace) {
+function rankOf(workspace) {
   return ranks.find(([pattern]) => pattern.test(workspace))?.[1] ?? 9;
 }
 

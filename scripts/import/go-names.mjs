@@ -24,11 +24,11 @@ function internalFieldEntries(structs, name) {
   if (internalStruct === undefined) return [];
   const jsonNames = new Map(structs.get(name).map((field) => [field.name, field.json?.[0]]));
   return internalStruct.map(({ name: goName, json, kind }) => {
-    const printed = json?.[0] || goName;
-    const source = jsonNames.get(goName) ?? printed;
+    const printedName = json?.[0] || goName;
+    const source = jsonNames.get(goName) ?? printedName;
     const zero = zeroMarks[kind] ?? (nullableKinds.includes(kind) ? '?' : '0');
-    const hasSameName = source.slice(1) === printed.slice(1);
-    return `${json?.includes('omitempty') ? '-' : zero}${printed}${hasSameName ? '' : `=${source}`}`;
+    const hasSameName = source.slice(1) === printedName.slice(1);
+    return `${json?.includes('omitempty') ? '-' : zero}${printedName}${hasSameName ? '' : `=${source}`}`;
   });
 }
 
@@ -45,8 +45,8 @@ const printedRoots =
 
 /** Returns the rows of the two tables in packages/api/src/generated/go-names.ts. */
 export function buildGoNameTables(schema, structs) {
-  const printed = new Set(printedRoots);
-  for (const name of printed) for (const { inner } of schema.get(name) ?? []) printed.add(inner);
+  const printedTypes = new Set(printedRoots);
+  for (const name of printedTypes) for (const { inner } of schema.get(name) ?? []) printedTypes.add(inner);
   const buildRows = (typeNames, fieldsOf) =>
     [...typeNames]
       .filter((name) => structs.has(name))
@@ -55,6 +55,6 @@ export function buildGoNameTables(schema, structs) {
       .filter(([, text]) => text !== '');
   return {
     named: buildRows(schema.keys(), (name) => namedTypeEntries(structs.get(name), schema.get(name))),
-    internal: buildRows(printed, (name) => internalFieldEntries(structs, name)),
+    internal: buildRows(printedTypes, (name) => internalFieldEntries(structs, name)),
   };
 }

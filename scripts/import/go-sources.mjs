@@ -42,7 +42,7 @@ export function readSources(folder, commits) {
 function parseGoFile({ structs, aliases, groups }, packagePath, text) {
   const group = /^const GroupName = "(.*)"/m.exec(text)?.[1];
   if (group !== undefined) groups.set(packagePath, group);
-  const qualify = qualifier(packagePath, text);
+  const qualify = createQualifier(packagePath, text);
   let markers = [];
   let struct;
   for (const line of text.split('\n')) {
@@ -65,7 +65,7 @@ function parseGoFile({ structs, aliases, groups }, packagePath, text) {
  * Returns a function that expands a type name used in this Go file to its fully qualified name, and writes
  * `{}T` for a map.
  */
-function qualifier(packagePath, text) {
+function createQualifier(packagePath, text) {
   const importMatches = [...text.matchAll(/^(?:import |\t)(\w+ )?"(k8s\.io\/.*?(\w+))"/gm)];
   const imports = new Map(importMatches.map(([, alias, path, packageName]) => [alias?.trim() ?? packageName, toOpenApiName(path)]));
   return (type) =>
@@ -92,10 +92,10 @@ export function markerValues({ markers }, key) {
 }
 
 /** Splits `[]*T` into `[]*` and `T`, and follows aliases. It stops at the types named in `stopTypes`. */
-export function resolve(sources, type, stopTypes = []) {
+export function resolveType(sources, type, stopTypes = []) {
   const [, prefix, name] = /^([*[\]{}]*)(.*)/.exec(type);
   const alias = stopTypes.includes(shortName(name)) ? undefined : sources.aliases.get(name);
-  return alias === undefined ? { prefix, name } : resolve(sources, prefix + alias, stopTypes);
+  return alias === undefined ? { prefix, name } : resolveType(sources, prefix + alias, stopTypes);
 }
 
 /** Returns the fields that a struct has in JSON, with those of the structs that it embeds. */

@@ -58,9 +58,9 @@ if (programPath === undefined)
   fail('usage: npm run import -- CLONES KUBE-APISERVER (see scripts/import/README.md)');
 if (!statSync(programPath, { throwIfNoEntry: false })?.isFile())
   fail(`${programPath} is no file; name the program ${inputs.program.name}`);
-const program = readFileSync(programPath);
-if (sha256(program) !== inputs.program.sha256)
-  fail(`${programPath} is not ${inputs.program.name}: its SHA-256 is ${sha256(program)}`);
+const apiserverBinary = readFileSync(programPath);
+if (sha256(apiserverBinary) !== inputs.program.sha256)
+  fail(`${programPath} is not ${inputs.program.name}: its SHA-256 is ${sha256(apiserverBinary)}`);
 
 const versions = Object.entries(inputs.commits).map(([name, commits]) => {
   for (const [repository, commit] of Object.entries(commits))
@@ -69,10 +69,10 @@ const versions = Object.entries(inputs.commits).map(([name, commits]) => {
   const sources = readSources(clonesFolder, commits);
   return { minor: Number(name.split('.')[1]), sources, schema: schemaOf(sources) };
 });
-const [previous, newestVersion] = versions.slice(-2);
+const [previousVersion, newestVersion] = versions.slice(-2);
 const schema = withHistory(versions);
 const resources = resourcesOf(newestVersion.sources).sort((a, b) => (a.row < b.row ? -1 : 1));
-const goNames = buildGoNameTables(schema, readStructs(program));
+const goNames = buildGoNameTables(schema, readStructs(apiserverBinary));
 const schemaRows = [...schema].map(([type, fields]) => [type, sortedFields(fields).map(formatField).join(';')]);
 const lateKinds = resources.filter(({ type }) => !versions[0].schema.has(type));
 const generatedSources = {
@@ -97,5 +97,5 @@ writeGenerated(
   `// \`1name:string 2^:Embedded 3list:[]T 4map:{T} 5pointer:*T\`
 ${table('messages', buildMessageRows(newestVersion.sources, schema))}`,
 );
-printDifference(`new in 1.${newestVersion.minor}`, newestVersion, previous);
-printDifference(`gone in 1.${newestVersion.minor}`, previous, newestVersion);
+printDifference(`new in 1.${newestVersion.minor}`, newestVersion, previousVersion);
+printDifference(`gone in 1.${newestVersion.minor}`, previousVersion, newestVersion);

@@ -1,6 +1,6 @@
 // Extracts the protobuf field numbers, names and types from Kubernetes' Go structs, for the apiserver's
 // protobuf codec.
-import { resolve, shortName } from './go-sources.mjs';
+import { resolveType, shortName } from './go-sources.mjs';
 
 /** Lists that are wrapped in a message of their own. */
 const wrapped = ['ExtraValue', 'Verbs'];
@@ -23,7 +23,7 @@ export function buildMessageRows(sources, schema) {
 
 function formatField(sources, field, schemaFields = []) {
   const { protobuf } = field.tags;
-  const { prefix, name } = resolve(sources, field.type, wrapped);
+  const { prefix, name } = resolveType(sources, field.type, wrapped);
   // A struct field that a later Kubernetes version added counts as a pointer, so that earlier versions do not
   // write it as an empty message.
   const isAddedStruct = schemaFields.some(({ name, since, inner }) => name === field.name && since && inner);

@@ -2,7 +2,7 @@
 import { jsonFields, markerValues, packageOf, shortName } from './go-sources.mjs';
 
 const allVerbs = 'create,delete,deletecollection,get,list,patch,update,watch'.split(',');
-const readWrite = 'get,patch,update';
+const readWriteVerbs = 'get,patch,update';
 const connectSubresource = (name, options) => `${name}:connect:-/v1/${options}Options`;
 
 /** Verbs and subresources that kube-apiserver defines in code, and that the markers do not show. */
@@ -26,11 +26,11 @@ const unmarked = {
 
 /** Subresources whose request body has a different kind than the parent resource. */
 const subresourcesWithKind = {
-  scale: `scale:${readWrite}:autoscaling/v1/Scale`,
+  scale: `scale:${readWriteVerbs}:autoscaling/v1/Scale`,
   token: 'token:create:authentication.k8s.io/v1/TokenRequest',
 };
 
-function plural(kind) {
+function pluralize(kind) {
   const name = kind.toLowerCase();
   return name === 'endpoints' ? name : `${name.replace(/y$/, 'ie').replace(/s$/, 'se')}s`;
 }
@@ -54,10 +54,10 @@ export function resourcesOf(sources) {
     const subresourceNames = markerValues(struct, 'genclient:method').map((text) => /subresource=(\w+)/.exec(text)[1]);
     if (isStored && hasStatus && jsonFields(sources, type).some(({ name }) => name === 'status'))
       subresourceNames.push('status');
-    const markedSubresources = [...new Set(subresourceNames)].map((name) => subresourcesWithKind[name] ?? `${name}:${readWrite}`);
+    const markedSubresources = [...new Set(subresourceNames)].map((name) => subresourcesWithKind[name] ?? `${name}:${readWriteVerbs}`);
     const groupVersion = `${sources.groups.get(packageOf(type)) || '-'}/${shortName(packageOf(type))}`;
     const scope = struct.markers.includes('genclient:nonNamespaced') ? 'cluster' : 'namespaced';
-    const columns = [groupVersion, kind, plural(kind), scope, type, verbs.join(',')];
+    const columns = [groupVersion, kind, pluralize(kind), scope, type, verbs.join(',')];
     return { type, isStored, row: [...columns, ...[...markedSubresources, ...subresources].sort()].join(' ') };
   });
 }

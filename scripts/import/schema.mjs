@@ -1,6 +1,6 @@
 // Builds the schema of the API types from their Go declarations, following the rules of Kubernetes' OpenAPI
 // generator.
-import { jsonFields, markerValues, resolve, shortName } from './go-sources.mjs';
+import { jsonFields, markerValues, resolveType, shortName } from './go-sources.mjs';
 import { resourcesOf } from './resources.mjs';
 
 const scalars = {
@@ -41,7 +41,7 @@ export function schemaOf(sources) {
 }
 
 function toSchemaField(sources, field) {
-  const { prefix, name } = resolve(sources, field.type);
+  const { prefix, name } = resolveType(sources, field.type);
   const scalar = untyped.test(name) ? 'any' : scalars[shortName(name)];
   const inner = scalar === undefined && name !== 'byte' ? name : undefined;
   const type = `${prefix.replaceAll('*', '')}${scalar ?? `@${name}`}`.replace('[]@byte', 'bytes');

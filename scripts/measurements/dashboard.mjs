@@ -7,7 +7,7 @@ import { execFileSync } from 'node:child_process';
 import { chromium } from 'playwright-core';
 import { entryPointOf } from '../prepare.mjs';
 
-const [dataDirectory = '.kubelab', rate = '1000'] = process.argv.slice(2);
+const [dataDirectory = '.kubelab', messagesPerSecond = '1000'] = process.argv.slice(2);
 const executablePath = process.env.KUBELAB_CHROMIUM ?? '/usr/bin/chromium';
 const updatesPerSecond = 10;
 const measuredMs = 10_000;
@@ -78,7 +78,7 @@ await devtools.send('Performance.enable', { timeDomain: 'threadTicks' });
 
 await page.routeWebSocket('**/dashboard/live', (socket) => {
   const server = socket.connectToServer();
-  const perEdge = Math.max(1, Math.round(Number(rate) / updatesPerSecond / edges.length));
+  const messagesPerEdge = Math.max(1, Math.round(Number(messagesPerSecond) / updatesPerSecond / edges.length));
   const nameTables = { edges: { first: 0, names: edges }, kinds: { first: 0, names: messageKinds } };
   const noNewNames = { edges: { first: 0, names: [] }, kinds: { first: 0, names: [] } };
   let isFirst = true;
@@ -88,8 +88,8 @@ await page.routeWebSocket('**/dashboard/live', (socket) => {
   });
   const timer = setInterval(() => {
     const flow = [];
-    const count = Math.round(Number(rate) / updatesPerSecond / perEdge);
-    for (let at = 0; at < count; at += 1) flow.push(at % edges.length, at % messageKinds.length, perEdge, 400);
+    const count = Math.round(Number(messagesPerSecond) / updatesPerSecond / messagesPerEdge);
+    for (let at = 0; at < count; at += 1) flow.push(at % edges.length, at % messageKinds.length, messagesPerEdge, 400);
     socket.send(JSON.stringify({ traffic: { ...(isFirst ? nameTables : noNewNames), flow } }));
     isFirst = false;
   }, 1_000 / updatesPerSecond);

@@ -44,7 +44,7 @@ async function measure(browser) {
   // Rewrites the saved replay position to a later time, in microseconds.
   const laterPosition = moment.split('~').toSpliced(4, 2, replayedMinutes * 60e6, '');
   const replay = await openSite(browser, `#/?moment=${laterPosition.join('~')}`);
-  const replayed = await readUsage(system);
+  const replayUsage = await readUsage(system);
   const { undoMs, reloadMs, megabytes } = await undoAndReload(replay.page, system);
   return {
     'kB for the first view, with gzip': bytes / 1_000,
@@ -53,7 +53,7 @@ async function measure(browser) {
     "% of a core when idle: the worker's thread": (100 * (usageAfter.worker - usageBefore.worker)) / idleMs,
     '% of a core when idle: the whole tab, without animations': (100 * (usageAfter.all - usageBefore.all)) / idleMs,
     [`s to open a link to minute ${replayedMinutes}`]: replay.readyMs / 1_000,
-    "s of the worker's thread for that link": replayed.worker / 1_000,
+    "s of the worker's thread for that link": replayUsage.worker / 1_000,
     's to reload the page then': reloadMs / 1_000,
     's to undo a command then': undoMs / 1_000,
     'MB of memory then, with both spare workers': megabytes,
@@ -61,9 +61,9 @@ async function measure(browser) {
 }
 
 async function undoAndReload(page, system) {
-  const press = (name) => page.getByRole('button', { name }).first().click();
-  await press('Resume');
-  await press('Terminal');
+  const clickButton = (name) => page.getByRole('button', { name }).first().click();
+  await clickButton('Resume');
+  await clickButton('Terminal');
   for (const name of ['first', 'second']) {
     await page.getByLabel('Command', { exact: true }).fill(`kubectl run ${name} --image=nginx`);
     await page.keyboard.press('Enter');
@@ -76,15 +76,15 @@ async function undoAndReload(page, system) {
     busyMs = (await readUsage(system)).worker - usageBefore.worker;
   }
   const { megabytes } = await readUsage(system);
-  const timed = async (action, result) => {
+  const timed = async (action, resultSelector) => {
     const startedAtMs = performance.now();
     await action();
-    await page.waitForFunction((selector) => document.querySelector(selector), result);
+    await page.waitForFunction((selector) => document.querySelector(selector), resultSelector);
     return performance.now() - startedAtMs;
   };
   const reloadMs = await timed(() => page.reload(), '.time-bar');
-  await press('Rewind');
-  return { megabytes, reloadMs, undoMs: await timed(() => press('Rewind to'), '.time-bar-paused') };
+  await clickButton('Rewind');
+  return { megabytes, reloadMs, undoMs: await timed(() => clickButton('Rewind to'), '.time-bar-paused') };
 }
 
 /**

@@ -59,8 +59,8 @@ async function runInOwnProcess(suite, mutant, tests) {
   }
 }
 
-async function requirePass(name, pending) {
-  const result = await pending;
+async function requirePass(name, pendingResult) {
+  const result = await pendingResult;
   if (result.outcome !== 'passed')
     throw new Error(`"${name}" ${result.outcome} without a mutant; run npm test`);
   return result;

@@ -5,11 +5,11 @@ import t from 'tap';
 
 const runSubtest = t.test.bind(t);
 const tests = [];
-const reached = new Set();
+const reachedMutants = new Set();
 let activeMutant;
 
 globalThis.isMutant = (id) => {
-  reached.add(id);
+  reachedMutants.add(id);
   return id === activeMutant;
 };
 
@@ -32,9 +32,9 @@ for (const event of ['beforeExit', 'uncaughtException', 'unhandledRejection', 'd
 
 process.on('message', async ({ suite, test, mutant }) => {
   process.channel.unref();
-  reached.clear();
+  reachedMutants.clear();
   activeMutant = mutant;
   const result = suite === undefined ? await runTest(tests[test]) : await loadSuite(suite);
   process.channel.ref();
-  process.send({ reached: [...reached], ...result });
+  process.send({ reached: [...reachedMutants], ...result });
 });

@@ -18,11 +18,11 @@ export class Runner {
     stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
     detached: true,
   });
-  #respond = () => {};
+  #resolveRequest = () => {};
 
   constructor() {
     // Ignores tap's IPC messages, which have no outcome.
-    this.#child.on('message', (message) => message.outcome !== undefined && this.#respond(message));
+    this.#child.on('message', (message) => message.outcome !== undefined && this.#resolveRequest(message));
     for (const event of ['exit', 'error']) this.#child.on(event, () => this.stop('failed'));
   }
 
@@ -43,7 +43,7 @@ export class Runner {
       else if (idleMs > idleMsMax) this.stop('stalled');
     }, checkEveryMs);
     const result = await new Promise((resolve) => {
-      this.#respond = resolve;
+      this.#resolveRequest = resolve;
       this.#child.send(request);
     });
     clearInterval(timer);
@@ -54,6 +54,6 @@ export class Runner {
   stop(outcome) {
     if (this.isAlive) sendSignal(-this.#child.pid, 'SIGKILL');
     this.isAlive = false;
-    this.#respond({ outcome });
+    this.#resolveRequest({ outcome });
   }
 }

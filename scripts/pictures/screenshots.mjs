@@ -141,12 +141,12 @@ const views = {
   },
 };
 
-const press = (page, name) => page.getByRole('button', { name }).click();
+const clickButton = (page, name) => page.getByRole('button', { name }).click();
 const tabViews = {
   exercise: async (page) => {
     await page.goto(`${site.url}#/exercises/never-starts`);
-    await press(page, 'Start the exercise');
-    await press(page, 'Hint');
+    await clickButton(page, 'Start the exercise');
+    await clickButton(page, 'Hint');
     await page.locator('.pod-failed').first().waitFor();
     await page.locator('.command-inline').click();
     await page.locator('.transcript-run[data-code]').waitFor();
@@ -154,12 +154,12 @@ const tabViews = {
   election: async (page) => {
     await page.goto('about:blank');
     await page.goto(`${site.url}#/start/2?seed=1`);
-    await press(page, 'kubectl create');
+    await clickButton(page, 'kubectl create');
     await page.locator('.pod-ready').nth(2).waitFor();
     await page.goto(`${site.url}#/start/10`);
-    await press(page, 'Kill the leader, and stop time');
+    await clickButton(page, 'Kill the leader, and stop time');
     const nextStepLabel = page.locator('.stepper[aria-busy=false] .stepper-words');
-    while (!(await nextStepLabel.textContent()).includes('RequestVote')) await press(page, 'Deliver it');
+    while (!(await nextStepLabel.textContent()).includes('RequestVote')) await clickButton(page, 'Deliver it');
   },
 };
 /** Views whose state lasts only for seconds, so they are prepared again for the dark picture. */

@@ -59,21 +59,21 @@ export function changedFiles(root, commit) {
  */
 export function testsForChange(graph, changedPaths) {
   const paths = changedPaths.flatMap((path) => affectedPaths(graph, path));
-  const reached = graph.usersOf(paths);
+  const affectedFiles = graph.usersOf(paths);
   const isPackageOrService = (/** @type {string} */ path) => /^(packages|services)\//.test(path);
-  const reachedByOtherChanges = graph.usersOf(paths.filter((path) => !isPackageOrService(path)));
+  const affectedByOtherChanges = graph.usersOf(paths.filter((path) => !isPackageOrService(path)));
   const withCluster = graph.usersOf([bundles, 'sim/src/kubernetes/control-plane.ts']);
   const workspaces = new Set(paths.map(workspaceOf));
   const shouldRunNow = (/** @type {string} */ test) =>
     !withCluster.has(test) ||
     workspaces.has(workspaceOf(test)) ||
-    (reachedByOtherChanges.has(test) && !(test.startsWith('e2e/') && reachedByOtherChanges.has(bundles)));
-  const tests = testsOf(graph).filter((test) => reached.has(test));
+    (affectedByOtherChanges.has(test) && !(test.startsWith('e2e/') && affectedByOtherChanges.has(bundles)));
+  const tests = testsOf(graph).filter((test) => affectedFiles.has(test));
   const long = tests.filter(isLong);
   const near = tests.filter((test) => !isLong(test) && shouldRunNow(test));
   const clusters = tests.filter((test) => !isLong(test) && !shouldRunNow(test));
   const steps = Object.entries(stepEntries)
-    .filter(([, entryPattern]) => [...reached].some((path) => entryPattern.test(path)))
+    .filter(([, entryPattern]) => [...affectedFiles].some((path) => entryPattern.test(path)))
     .map(([name]) => name);
   if (long.length > 0) steps.unshift('long');
   if (clusters.length > 0) steps.unshift('test');

@@ -49,8 +49,8 @@ function measureCoverage(workspace) {
     `--reports-dir=${reportsFolder}`,
   ];
   const workspaceTests = tests.filter((test) => workspaceOf(test) === workspace);
-  const runner = [process.execPath, 'scripts/test-runner/main.mjs', ...workspaceTests];
-  const { status } = spawnSync(process.execPath, [...c8Args, ...runner], { cwd: root, stdio: 'inherit' });
+  const runnerCommand = [process.execPath, 'scripts/test-runner/main.mjs', ...workspaceTests];
+  const { status } = spawnSync(process.execPath, [...c8Args, ...runnerCommand], { cwd: root, stdio: 'inherit' });
   rmSync(join(reportsFolder, 'tmp'), { recursive: true, force: true });
   const { total } = JSON.parse(readFileSync(join(reportsFolder, 'coverage-summary.json'), 'utf8'));
   const row = formatRow(

@@ -6,7 +6,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } f
 import { delimiter, join } from 'node:path';
 import { root } from '../prepare.mjs';
 
-const packages = { etcd: 'etcd-server', etcdctl: 'etcd-client' };
+const packageByProgram = { etcd: 'etcd-server', etcdctl: 'etcd-client' };
 const cacheFolder = join(root, 'node_modules/.cache/programs');
 const commandTimeoutMs = 60_000;
 
@@ -17,7 +17,7 @@ export const pathWithEtcd = [process.env.PATH, cacheFolder].join(delimiter);
 export function fetchEtcd() {
   const isInstalled = (/** @type {string} */ program) =>
     pathWithEtcd.split(delimiter).some((folder) => existsSync(join(folder, program)));
-  const missingPrograms = Object.entries(packages).filter(([program]) => !isInstalled(program));
+  const missingPrograms = Object.entries(packageByProgram).filter(([program]) => !isInstalled(program));
   if (missingPrograms.length === 0 || !isInstalled('apt-get')) return;
   console.error('kubelab: downloading etcd for the tests (once) ...');
   // Uses private package lists, because the machine's own may be missing or out of date.

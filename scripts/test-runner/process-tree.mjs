@@ -62,15 +62,15 @@ export class ProcessTree {
   }
 
   #sample() {
-    const previous = this.#ancestors;
+    const previousAncestors = this.#ancestors;
     this.#ancestors = new Map();
     // A parent has a lower pid than its children, except when pids wrap around.
     for (const pid of allPids()) {
-      const isUnrelated = previous.has(pid) && previous.get(pid) === undefined;
+      const isUnrelated = previousAncestors.has(pid) && previousAncestors.get(pid) === undefined;
       const stat = isUnrelated ? undefined : statOf(pid);
       this.#ancestors.set(pid, undefined);
       if (stat === undefined || stat.isZombie) continue;
-      const inheritedAncestor = previous.get(pid) ?? this.#ancestors.get(stat.parent) ?? previous.get(stat.parent);
+      const inheritedAncestor = previousAncestors.get(pid) ?? this.#ancestors.get(stat.parent) ?? previousAncestors.get(stat.parent);
       const trackedGroup = this.#daemonCpuByGroup.has(stat.group) ? stat.group : undefined;
       const ancestor = stat.parent === process.pid ? pid : (inheritedAncestor ?? trackedGroup);
       this.#ancestors.set(pid, ancestor);

@@ -1,6 +1,6 @@
 // @ts-check
 // The long tests that only `.ci/run --all` runs, because other tests cover most of their subject.
-const redundant = [
+const redundantPatterns = [
   // Repetitions with other versions of kubectl, other container runtimes, or etcd.
   /\/(every-kubectl|versions-\w+|namespace-(crun|runc)|cri|etcd|kubectl-etcd)\.long/,
   /^conformance\/.*\.long/,
@@ -35,4 +35,4 @@ const redundant = [
 ];
 
 /** @param {string} test The path of a test's source. */
-export const isRedundant = (test) => redundant.some((pattern) => pattern.test(test));
+export const isRedundant = (test) => redundantPatterns.some((pattern) => pattern.test(test));

@@ -31,9 +31,9 @@ export async function runTests(files, options) {
   /** @type {(groups: string[][], mayRetry: boolean) => Promise<string[]>} */
   const runAndListFailures = async (groups, mayRetry) => {
     const firstResultIndex = results.length;
-    await runGroups(groups, { ...options, tree, live: files.length === 1 }, (reported) => {
+    await runGroups(groups, { ...options, tree, live: files.length === 1 }, (rawResult) => {
       if (tree.isInterrupted) return;
-      const result = applySkipPolicy(reported, options.env);
+      const result = applySkipPolicy(rawResult, options.env);
       results.push(result);
       printResult(result, results.length, mayRetry);
     });
@@ -42,9 +42,9 @@ export async function runTests(files, options) {
     return results.slice(firstResultIndex).flatMap(({ ok, file }) => (ok ? [] : [file]));
   };
   const failedFiles = new Set(await runAndListFailures(groupFiles(files, options), retriedFilesMax > 0));
-  const retries = failedFiles.size <= retriedFilesMax;
+  const shouldRetry = failedFiles.size <= retriedFilesMax;
   for (const file of retriedFilesMax > 0 ? failedFiles : []) {
-    if (!retries) {
+    if (!shouldRetry) {
       console.log(`not ok - ${file}, see above: too many files failed to retry them`);
     } else if ((await runAndListFailures([[file]], false)).length === 0) {
       console.log(`# FLAKY: ${file} failed, and then passed alone`);

@@ -22,13 +22,13 @@ import type { Settings } from './settings.js';
 
 export type StartMember = typeof startEtcdRaft;
 
-const port = 2380;
+const peerPort = 2380;
 const restartRetryMs = 200;
 /** Clients know the addresses of all possible members, although some may never exist. */
 export const membersMax = 5;
 export const memberNameOf = (number: number) => `etcd-raft-${number}`;
-export const peerUrlOf = (name: string) => `https://${name}:${port}`;
-const addressOf = (host: string) => ({ host, port });
+export const peerUrlOf = (name: string) => `https://${name}:${peerPort}`;
+const addressOf = (host: string) => ({ host, port: peerPort });
 
 /** The simulated network uses only the identity, without cryptography. */
 function tlsOf(commonName: string, organization: string): TlsMaterial {
@@ -49,13 +49,13 @@ interface Member {
    */
   readonly joinOrder: number;
   /** The contents of the member's database that survive a crash. */
-  readonly platter: DurableData;
+  readonly durableData: DurableData;
   /** Whether the member votes. A new member starts as a learner. */
   votes: boolean;
   /**
    * The member's write-ahead log has been corrupted, or is about to be, so a failure to start is expected.
    */
-  rotten: boolean;
+  hasCorruptLog: boolean;
 }
 
 /**
@@ -174,10 +174,10 @@ export class SimulatedStore {
   }
 
   hasCorruptLog(name: string): boolean {
-    return this.#members.get(name)?.rotten === true;
+    return this.#members.get(name)?.hasCorruptLog === true;
   }
 
-  promoted(name: string): void {
+  markPromoted(name: string): void {
     const member = this.#members.get(name);
     if (member !== undefined) member.votes = true;
   }
@@ -185,7 +185,7 @@ export class SimulatedStore {
   /** Whether the other voters with undamaged disks are a majority. */
   hasQuorumWithout(name: string): boolean {
     const voters = [...this.#members.values()].filter((member) => member.votes);
-    const undamaged = voters.filter((member) => member.name !== name && !member.rotten);
+    const undamaged = voters.filter((member) => member.name !== name && !member.hasCorruptLog);
     return undamaged.length > voters.length / 2;
   }
 
@@ -195,18 +195,18 @@ export class SimulatedStore {
    */
   markCorrupt(name: string): void {
     const member = this.#members.get(name);
-    if (member !== undefined) member.rotten = true;
+    if (member !== undefined) member.hasCorruptLog = true;
   }
 
   /**
    * Flips a bit in the member's log. Returns a description for the timeline; undefined if the log is too
    * short for the damage to be noticed.
    */
-  rot(name: string, position: number): string | undefined {
+  corruptLog(name: string, position: number): string | undefined {
     const member = this.#members.get(name);
     if (member === undefined) return undefined;
-    const flippedBit = this.#simulation.rot(name, `${directoryOf(member)}/wal`, position);
-    member.rotten = flippedBit !== undefined;
+    const flippedBit = this.#simulation.flipDiskBit(name, `${directoryOf(member)}/wal`, position);
+    member.hasCorruptLog = flippedBit !== undefined;
     return flippedBit && `a bit of ${flippedBit.path} at byte ${flippedBit.position} of ${name} flipped`;
   }
 
@@ -276,7 +276,7 @@ export class SimulatedStore {
     member.started = true;
     const startCount = (this.#startCounts.get(name) ?? 0) + 1;
     this.#startCounts.set(name, startCount);
-    this.#invariants.restarted(name);
+    this.#invariants.onRestart(name);
     this.#recorder?.status(name, { up: true, role: '', ready: false });
     const isCurrent = () =>
       this.#members.get(name) === member && this.#startCounts.get(name) === startCount && member.started;
@@ -314,7 +314,7 @@ export class SimulatedStore {
           const { role } = observation.status;
           if (role === 'leader' && member.role !== 'leader') this.electedAtMs.push(this.#simulation.nowMs);
           member.role = role;
-          this.#recorder?.raft(name, observation);
+          this.#recorder?.recordRaftState(name, observation);
           try {
             this.#invariants.observe(name, observation);
           } catch (error) {
@@ -332,15 +332,15 @@ export class SimulatedStore {
   }
 
   #createBackend(member: Member, world: World): DurableBackend {
-    return new DurableBackend(world, member.platter, () => this.#simulation.diskFaults(member.name));
+    return new DurableBackend(world, member.durableData, () => this.#simulation.diskFaults(member.name));
   }
 
   /**
    * Handles a member that does not start. The start is retried after a disk failure, or if a new member
    * cannot reach its peers. A member with a corrupt log stays down. Any other error is a violation.
    */
-  #handleStartFailure({ name, rotten }: Member, error: unknown): void {
-    if (rotten) {
+  #handleStartFailure({ name, hasCorruptLog }: Member, error: unknown): void {
+    if (hasCorruptLog) {
       this.note(`${name} refuses to start: ${messageOf(error)}`);
       return;
     }
@@ -359,8 +359,8 @@ export class SimulatedStore {
 
 function newMember(name: string, joinOrder: number): Member {
   const votes = joinOrder === 0;
-  const notStarted = { started: false, server: undefined, state: undefined, role: '', rotten: false };
-  return { name, joinOrder, votes, platter: emptyDurableData(), ...notStarted };
+  const notStarted = { started: false, server: undefined, state: undefined, role: '', hasCorruptLog: false };
+  return { name, joinOrder, votes, durableData: emptyDurableData(), ...notStarted };
 }
 
 /**

@@ -28,7 +28,7 @@ export function emptyDurableData(): DurableData {
 interface Batch {
   readonly state: BackendState | undefined;
   readonly wasCleared: boolean;
-  readonly removed: readonly string[];
+  readonly removedKeys: readonly string[];
   readonly addedRecords: readonly (readonly [string, Buffer])[];
   readonly meta: readonly (readonly [string, Uint8Array | undefined])[];
 }
@@ -37,7 +37,7 @@ interface Batch {
  * The maximum duration of a simulated disk write. Commits that arrive during a write go into the next write.
  */
 const writeMsMax = 60;
-const retryMs = 50;
+const retryDelayMs = 50;
 
 /**
  * An in-memory etcd storage backend with the durability guarantees of the on-disk database: commits become
@@ -53,7 +53,7 @@ export class DurableBackend implements Backend {
   #durableIndex = 0;
   #wasCleared = false;
   #addedVersions: Version[] = [];
-  #removed: string[] = [];
+  #removedKeys: string[] = [];
   #pendingBatches: Batch[] = [];
   #writing = false;
   #settleWaiters: (() => void)[] = [];
@@ -113,16 +113,16 @@ export class DurableBackend implements Backend {
 
   remove(versions: readonly Version[]): void {
     this.#memory.remove(versions);
-    this.#removed.push(...versions.map(keyOf));
+    this.#removedKeys.push(...versions.map(keyOf));
   }
 
   commit(state: BackendState | undefined): void {
     const meta = this.meta.takeDirty().map((key) => [key, this.meta.get(key)] as const);
     const addedRecords = this.#addedVersions.map((version) => [keyOf(version), encodeRecord(version)] as const);
-    this.#pendingBatches.push({ state, wasCleared: this.#wasCleared, removed: this.#removed, addedRecords, meta });
+    this.#pendingBatches.push({ state, wasCleared: this.#wasCleared, removedKeys: this.#removedKeys, addedRecords, meta });
     this.#wasCleared = false;
     this.#addedVersions = [];
-    this.#removed = [];
+    this.#removedKeys = [];
     if (!this.#writing) void this.#writeBatches();
   }
 
@@ -135,7 +135,7 @@ export class DurableBackend implements Backend {
     this.#memory.clear();
     this.#wasCleared = true;
     this.#addedVersions = [];
-    this.#removed = [];
+    this.#removedKeys = [];
   }
 
   moveBody(version: Version): void {
@@ -157,20 +157,20 @@ export class DurableBackend implements Backend {
     while (this.#pendingBatches.length > 0) {
       const batches = this.#pendingBatches.splice(0);
       await timers.sleep(random.next() * writeMsMax);
-      while (this.#diskFaults().failing || this.#diskFaults().full) await timers.sleep(retryMs);
+      while (this.#diskFaults().failing || this.#diskFaults().full) await timers.sleep(retryDelayMs);
       for (const batch of batches) this.#persist(batch);
     }
     this.#writing = false;
     for (const resolve of this.#settleWaiters.splice(0)) resolve();
   }
 
-  #persist({ state, wasCleared, removed, addedRecords, meta }: Batch): void {
+  #persist({ state, wasCleared, removedKeys, addedRecords, meta }: Batch): void {
     const durableData = this.#durableData;
     if (wasCleared) {
       durableData.records.clear();
       durableData.meta.clear();
     }
-    for (const key of removed) durableData.records.delete(key);
+    for (const key of removedKeys) durableData.records.delete(key);
     for (const [key, record] of addedRecords) durableData.records.set(key, record);
     for (const [key, value] of meta) {
       if (value === undefined) durableData.meta.delete(key);

@@ -25,19 +25,19 @@ export class RaftInvariants {
   readonly #leaderByTerm = new Map<number, string>();
   readonly #committedEntries = new Map<number, AppliedEntry>();
   #highestCommittedIndex = 0;
-  readonly #progress = new Map<
+  readonly #progressByMember = new Map<
     string,
     { appliedIndex: number; role: string; term: number; lastIndex: number }
   >();
 
   /** Forgets a member's progress when it restarts, because its applied index may legitimately go back. */
-  restarted(name: string): void {
-    this.#progress.delete(name);
+  onRestart(name: string): void {
+    this.#progressByMember.delete(name);
   }
 
   observe(name: string, { status, applied, raft }: RaftObservation): void {
     const { role, term } = status;
-    const previousProgress = this.#progress.get(name);
+    const previousProgress = this.#progressByMember.get(name);
     if (role === 'leader') {
       const termLeader = this.#leaderByTerm.get(term);
       if (termLeader !== undefined && termLeader !== name)
@@ -60,7 +60,7 @@ export class RaftInvariants {
         appliedBy: name,
       });
     this.#checkLogMatching(name, raft);
-    this.#progress.set(name, { appliedIndex: status.appliedIndex, role, term, lastIndex: status.lastIndex });
+    this.#progressByMember.set(name, { appliedIndex: status.appliedIndex, role, term, lastIndex: status.lastIndex });
   }
 
   #checkLeaderCompleteness(name: string, term: number, raft: RaftObservation['raft']): void {

@@ -265,7 +265,7 @@ async function runPlantedBugs(bugs: readonly StoreBug[], from: number, count: nu
 
 async function simulateCluster(): Promise<boolean> {
   const { planted, seed, seeds, minutes, logs, worker: isWorker } = flags;
-  const recorded = flags.record === undefined ? undefined : createRecording(flags.record);
+  const recording = flags.record === undefined ? undefined : createRecording(flags.record);
   if (planted !== undefined && planted !== 'all' && !isControllerBug(planted))
     exitWithUsageError(`--planted is all, or one of ${Object.keys(controllerBugs).join(', ')}`);
   const parseOptionalInt = (name: string, text: string | undefined) =>
@@ -284,11 +284,11 @@ async function simulateCluster(): Promise<boolean> {
       from: wholeNumber('from', flags.from),
       seeds: parseOptionalInt('seeds', seeds),
       minutes: parseOptionalInt('minutes', minutes),
-      record: recorded?.record,
+      record: recording?.record,
     },
     { print, progress },
   );
-  recorded?.save();
+  recording?.save();
   return passed;
 }
 

@@ -3,7 +3,7 @@ import { StoreError } from '@kubelab/store';
 import type { Simulation } from '@kubelab/world';
 import { membersMax, memberNameOf, peerUrlOf, type SimulatedStore } from './cluster.js';
 
-const retryMs = 150;
+const retryDelayMs = 150;
 /**
  * The number of attempts before a membership change is abandoned, for example because a new member cannot
  * catch up.
@@ -51,13 +51,13 @@ export class EtcdAdmin {
 
   remove(name: string): void {
     this.#startChange(async () => {
-      if (this.#store.members().length > 2 && this.#store.hasQuorumWithout(name)) await this.#remove(name);
+      if (this.#store.members().length > 2 && this.#store.hasQuorumWithout(name)) await this.#removeMember(name);
     });
   }
 
   replace(name: string): void {
     this.#startChange(async () => {
-      if (this.#store.hasQuorumWithout(name) && (await this.#remove(name))) await this.#addMember(name);
+      if (this.#store.hasQuorumWithout(name) && (await this.#removeMember(name))) await this.#addMember(name);
     });
   }
 
@@ -69,12 +69,12 @@ export class EtcdAdmin {
     });
   }
 
-  async #remove(name: string): Promise<boolean> {
+  async #removeMember(name: string): Promise<boolean> {
     const id = await this.#findMemberId(name);
     if (id === undefined) return false;
-    const removed = await this.#requestFromLeader((server, caller) => server.memberRemove(id, caller));
+    const removeResponse = await this.#requestFromLeader((server, caller) => server.memberRemove(id, caller));
     // A request that failed may still have been applied, so check the list of members.
-    const isRemoved = removed !== undefined || (await this.#findMemberId(name)) === undefined;
+    const isRemoved = removeResponse !== undefined || (await this.#findMemberId(name)) === undefined;
     if (!isRemoved) return false;
     this.#store.note(`${name} (${id}) is removed`);
     this.#store.leave(name);
@@ -93,14 +93,14 @@ export class EtcdAdmin {
     if (id === undefined) return;
     this.#store.note(`${name} (${id}) joins and learns`);
     this.#store.join(name);
-    const promoted = await this.#requestFromLeader(async (server, caller) => {
+    const wasPromoted = await this.#requestFromLeader(async (server, caller) => {
       const { members } = await server.memberList({ linearizable: true }, caller);
       if (members.some((member) => member.id === id && member.isLearner))
         await server.memberPromote(id, caller);
       return true;
     });
-    if (promoted === true) this.#store.promoted(name);
-    this.#store.note(promoted === undefined ? `${name} stays a learner` : `${name} votes`);
+    if (wasPromoted === true) this.#store.markPromoted(name);
+    this.#store.note(wasPromoted === undefined ? `${name} stays a learner` : `${name} votes`);
   }
 
   async #findMemberId(name: string): Promise<string | undefined> {
@@ -131,7 +131,7 @@ export class EtcdAdmin {
       } catch (error) {
         if (!(error instanceof StoreError)) throw error;
       }
-      await this.#wait(retryMs);
+      await this.#wait(retryDelayMs);
     }
     return undefined;
   }
@@ -140,7 +140,7 @@ export class EtcdAdmin {
     const incarnation = this.#store.incarnation(name);
     let settled = false;
     const waitForCrash = async (): Promise<never> => {
-      while (!settled && this.#store.incarnation(name) === incarnation) await this.#wait(retryMs);
+      while (!settled && this.#store.incarnation(name) === incarnation) await this.#wait(retryDelayMs);
       throw new StoreError('unavailable', `${name} crashed`, { retryable: true });
     };
     try {

@@ -13,7 +13,7 @@ import type { Simulation } from '@kubelab/world';
  * The minimum time between two records of a member that differ only in log indexes, which change with each
  * write. Changes of role or term are recorded immediately.
  */
-const raftEveryMs = 100;
+const raftRecordIntervalMs = 100;
 
 export interface RecorderOptions {
   readonly seed: number;
@@ -32,10 +32,10 @@ export class SimulationRecorder {
   readonly #simulation: Simulation;
   readonly #writer: RecordingWriter;
   /** The last record of each member, and its time. */
-  readonly #raft = new Map<string, { readonly record: RaftMemberStatus; readonly atMs: number }>();
+  readonly #lastRaftRecords = new Map<string, { readonly record: RaftMemberStatus; readonly atMs: number }>();
   readonly #namesById = new Map<string, string>();
   readonly #status = new Map<string, RecordedStatus>();
-  readonly #restarts = new Map<string, number>();
+  readonly #restartCounts = new Map<string, number>();
   /** Active faults with the times when they end. */
   readonly #activeFaults = new Map<string, { readonly untilMs: number; readonly record: InjectedFault }>();
 
@@ -84,12 +84,12 @@ export class SimulationRecorder {
   /** Records a host that starts, goes down, or changes its role. */
   status(name: string, current: { readonly up: boolean; readonly role: string; readonly ready: boolean }): void {
     // Forget the last status, so that the first status after a restart is recorded.
-    if (!current.up) this.#raft.delete(name);
+    if (!current.up) this.#lastRaftRecords.delete(name);
     const previous = this.#status.get(name);
     const state = !current.up ? 'stopped' : current.ready ? 'running' : 'starting';
     if (previous?.state === state && previous.role === current.role) return;
-    const restarts = (this.#restarts.get(name) ?? 0) + (previous?.state === 'stopped' && current.up ? 1 : 0);
-    this.#restarts.set(name, restarts);
+    const restarts = (this.#restartCounts.get(name) ?? 0) + (previous?.state === 'stopped' && current.up ? 1 : 0);
+    this.#restartCounts.set(name, restarts);
     const status: RecordedStatus = {
       name,
       kind: kindOf(name),
@@ -107,7 +107,7 @@ export class SimulationRecorder {
   }
 
   /** Records an etcd member's Raft state if it has changed. Called after each step of the member. */
-  raft(name: string, { status, raft }: RaftObservation): void {
+  recordRaftState(name: string, { status, raft }: RaftObservation): void {
     this.#namesById.set(status.id, name);
     const memberName = (id: string | undefined) => (id === undefined ? '' : (this.#namesById.get(id) ?? id));
     const { role, term, commitIndex, appliedIndex, lastIndex } = status;
@@ -123,11 +123,11 @@ export class SimulationRecorder {
       leader: memberName(status.leader),
       ...(role === 'leader' ? { followers: followersOf(raft, memberName) } : {}),
     };
-    const previous = this.#raft.get(name);
+    const previous = this.#lastRaftRecords.get(name);
     const nowMs = this.#simulation.nowMs;
     const isTransition = previous === undefined || electionStateChanged(previous.record, record);
-    if (!isTransition && (nowMs - previous.atMs < raftEveryMs || hasSameIndexes(previous.record, record))) return;
-    this.#raft.set(name, { record, atMs: nowMs });
+    if (!isTransition && (nowMs - previous.atMs < raftRecordIntervalMs || hasSameIndexes(previous.record, record))) return;
+    this.#lastRaftRecords.set(name, { record, atMs: nowMs });
     this.#addEntry({ t: nowMs, raft: [record] });
     if (isTransition) this.status(name, { up: true, role, ready: true });
   }

@@ -85,8 +85,8 @@ class SimulationRun {
   readonly #simulation: Simulation;
   readonly #settings: Settings;
   readonly #store: SimulatedStore;
-  readonly #recorder = new Recorder();
-  readonly #recording: SimulationRecorder | undefined;
+  readonly #history = new Recorder();
+  readonly #traceRecorder: SimulationRecorder | undefined;
   readonly #faultRunner: FaultRunner;
   readonly #admin: EtcdAdmin;
   readonly #watching = new AbortController();
@@ -96,15 +96,15 @@ class SimulationRun {
     this.#options = options;
     this.#simulation = createSimulation({ seed: options.seed });
     this.#settings = drawSettings(this.#simulation.random);
-    this.#recording = createRecorder(options, this.#simulation);
+    this.#traceRecorder = createRecorder(options, this.#simulation);
     this.#store = new SimulatedStore(this.#simulation, {
       startEtcdRaft,
       settings: this.#settings,
       withLogs: options.withLogs === true,
-      recorder: this.#recording,
+      recorder: this.#traceRecorder,
     });
     this.#admin = new EtcdAdmin(this.#simulation, this.#store);
-    this.#faultRunner = new FaultRunner(this.#simulation, this.#store, this.#admin, this.#recording);
+    this.#faultRunner = new FaultRunner(this.#simulation, this.#store, this.#admin, this.#traceRecorder);
   }
 
   async run(): Promise<RunResult> {
@@ -129,19 +129,19 @@ class SimulationRun {
     this.#watching.abort();
     await this.#runUntil(this.#simulation.nowMs + 1_000, Promise.all(watchers));
     const disturbedAtMs = [...this.#faultRunner.injector.disturbedAtMs, ...this.#store.electedAtMs];
-    const { finding, undecided } = checkHistory(this.#recorder, { ...leaseBounds, disturbedAtMs });
+    const { finding, undecided } = checkHistory(this.#history, { ...leaseBounds, disturbedAtMs });
     const violation = this.#store.violation ?? recoveryViolation;
     const finalFinding: Finding | undefined =
       violation === undefined
         ? finding
         : { property: violation.property, message: messageWithoutProperty(violation), story: [] };
-    if (finalFinding !== undefined) this.#recording?.recordNote(`VIOLATION ${finalFinding.property}: ${finalFinding.message}`);
-    const page = finalFinding?.page?.([`npm run sim -- --seed ${seed}`]);
+    if (finalFinding !== undefined) this.#traceRecorder?.recordNote(`VIOLATION ${finalFinding.property}: ${finalFinding.message}`);
+    const page = finalFinding?.renderHtml?.([`npm run sim -- --seed ${seed}`]);
     return {
       seed,
       hash: this.#simulation.hash(),
       events: this.#simulation.events,
-      operations: this.#recorder.completedCount + this.#recorder.unknown,
+      operations: this.#history.completedCount + this.#history.unknown,
       virtualMs: this.#simulation.nowMs,
       violation:
         finalFinding === undefined
@@ -155,7 +155,7 @@ class SimulationRun {
   }
 
   #hasViolation(): boolean {
-    return this.#store.violation !== undefined || this.#recorder.violation !== undefined;
+    return this.#store.violation !== undefined || this.#history.violation !== undefined;
   }
 
   async #runUntil(untilMs: number, work?: Promise<unknown>): Promise<void> {
@@ -176,19 +176,19 @@ class SimulationRun {
   /** Clients by name. Each can be omitted without changing the random numbers of the others. */
   #createClientRunners(): ReadonlyMap<string, RunClient> {
     const stop = () => this.#stopped;
-    const recorder = this.#recorder;
+    const recorder = this.#history;
     const workload: Workload = { ...workloadDefault, prefix, deadlineMs };
     const anyMemberClient: RunClient = (name) =>
       runClient({ name, ...this.#store.client(name), recorder, workload, stop });
     // Each of these clients uses one member. Short deadlines keep them sending to a partitioned leader while
     // its successor also gets requests.
     const withShortTimeout: Workload = { ...workload, deadlineMs: shortDeadlineMs };
-    const reading: Workload = {
+    const readOnlyWorkload: Workload = {
       ...withShortTimeout,
       thinkMsMax: 30,
       mix: { register: 0, read: 5, set: 0, txn: 0, serializable: 1 },
     };
-    const pinnedTo =
+    const createPinnedClient =
       (member: string, workload: Workload): RunClient =>
       (name) =>
         runClient({
@@ -216,11 +216,11 @@ class SimulationRun {
       ['client-1', anyMemberClient],
       ...Array.from({ length: initialMembers }, (_, at): [string, RunClient] => {
         const member = `etcd-raft-${at}`;
-        return [`client-of-${member}`, pinnedTo(member, withShortTimeout)];
+        return [`client-of-${member}`, createPinnedClient(member, withShortTimeout)];
       }),
       ...Array.from({ length: initialMembers }, (_, at): [string, RunClient] => {
         const member = `etcd-raft-${at}`;
-        return [`reader-of-${member}`, pinnedTo(member, reading)];
+        return [`reader-of-${member}`, createPinnedClient(member, readOnlyWorkload)];
       }),
       ['lease-client', leaseClient],
       ['compactor', compactor],
@@ -239,7 +239,7 @@ class SimulationRun {
       runWatcher({
         name,
         ...this.#store.client(name),
-        recorder: this.#recorder,
+        recorder: this.#history,
         prefix,
         watched: prefix,
         startRevision: 1,
@@ -277,7 +277,7 @@ class SimulationRun {
     if (haveLeasesExpired === undefined) return timeoutViolation('leases', 'a lease that nobody renews did not end');
     // Ignores compacted watches, because each of them continued under another name.
     const laggingWatches = () =>
-      this.#recorder.watches.filter(
+      this.#history.watches.filter(
         (watch) => watch.compactRevision === undefined && watch.completeRevision < revision,
       );
     let checkedAtMs = 0;

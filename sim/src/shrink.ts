@@ -16,7 +16,7 @@ const runsMax = 300;
 export async function shrinkSchedule(
   whole: Schedule,
   stillFails: (schedule: Schedule) => Promise<boolean>,
-  progress: (schedule: Schedule, runCount: number) => void,
+  onProgress: (schedule: Schedule, runCount: number) => void,
 ): Promise<Schedule> {
   let smallestSchedule = whole;
   let runs = 0;
@@ -25,7 +25,7 @@ export async function shrinkSchedule(
     runs += 1;
     if (!(await stillFails(schedule))) return;
     smallestSchedule = schedule;
-    progress(smallestSchedule, runs);
+    onProgress(smallestSchedule, runs);
   };
   for (let previousSize = -1; previousSize !== size(smallestSchedule); ) {
     previousSize = size(smallestSchedule);

@@ -21,8 +21,8 @@ t.test('a cluster under faults keeps its invariants, converges, and replays iden
 t.test('a planted bug in a controller is detected', async (t) => {
   const statefulSetRun = await runClusterSeed({ seed: 1, minutes, plantedBug: 'unorderedStatefulSet' });
   t.equal(statefulSetRun.violation?.property, 'order');
-  const rolled = await runClusterSeed({ seed: 2, minutes: 2, plantedBug: 'rolloutIgnoresSurge' });
-  t.equal(rolled.violation?.property, 'surge');
+  const rolloutRun = await runClusterSeed({ seed: 2, minutes: 2, plantedBug: 'rolloutIgnoresSurge' });
+  t.equal(rolloutRun.violation?.property, 'surge');
 });
 
 /** Checks that the recording has the active components, the kubelets' requests and every fault. */

@@ -31,7 +31,7 @@ class Scene {
       fail: (property, message) => t.fail(`${property}: ${message}`),
     });
     this.cluster.start();
-    this.#client = this.cluster.person('person').client;
+    this.#client = this.cluster.adminClient('person').client;
   }
 
   static async start(t: Test, timings?: TimingsName): Promise<Scene> {
@@ -87,7 +87,7 @@ class Scene {
   }
 
   get activeManager(): string {
-    return managers.find((name) => this.cluster.role(name) === 'active') ?? '';
+    return managers.find((name) => this.cluster.roleOf(name) === 'active') ?? '';
   }
 }
 
@@ -153,8 +153,8 @@ t.test('no node becomes NotReady after an etcd outage', async (t) => {
 t.test('a crashed leader is replaced immediately, a paused leader within 20 s', async (t) => {
   const firstLeader = scene.activeManager;
   scene.cluster.crash(firstLeader);
-  const replaced = () => scene.activeManager !== '' && scene.activeManager !== firstLeader;
-  const failoverSeconds = await scene.secondsUntil('another instance leads', replaced);
+  const hasNewLeader = () => scene.activeManager !== '' && scene.activeManager !== firstLeader;
+  const failoverSeconds = await scene.secondsUntil('another instance leads', hasNewLeader);
   t.ok(failoverSeconds < 1, `killed: after ${failoverSeconds} s`);
   scene.cluster.restart(firstLeader);
   await scene.advanceSeconds(20);
@@ -162,12 +162,12 @@ t.test('a crashed leader is replaced immediately, a paused leader within 20 s', 
   scene.simulation.pause(secondLeader);
   const pausedSeconds = await scene.secondsUntil(
     'the standby leads',
-    () => scene.cluster.role(firstLeader) === 'active',
+    () => scene.cluster.roleOf(firstLeader) === 'active',
   );
   t.ok(pausedSeconds > 10 && pausedSeconds <= 20, `paused: after ${pausedSeconds} s`);
   scene.simulation.resume(secondLeader);
   await scene.advanceSeconds(5);
-  t.not(scene.cluster.role(secondLeader), 'active', 'the resumed leader steps down');
+  t.not(scene.cluster.roleOf(secondLeader), 'active', 'the resumed leader steps down');
 });
 
 t.test("with Kubernetes' timings, an exited process is detected as late as a hung one", async (t) => {

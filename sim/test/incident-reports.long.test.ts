@@ -94,7 +94,7 @@ const evictionSteps = [
 ];
 
 /** Runs a fault, and returns the incidents that have begun since. */
-async function play(
+async function runFault(
   t: Test,
   scene: IncidentCluster,
   injectFault: () => Promise<void>,
@@ -130,7 +130,7 @@ for (const seed of seeds)
       const leader = cluster.store.leader() ?? '';
       const incident = expectOneIncident(
         t,
-        await play(t, scene, async () => {
+        await runFault(t, scene, async () => {
           scene.crash(leader);
           await scene.advanceSeconds(5);
         }),
@@ -148,7 +148,7 @@ for (const seed of seeds)
         'all causes are recorded',
       );
       t.strictSame(
-        await play(t, scene, async () => {
+        await runFault(t, scene, async () => {
           scene.restart(leader);
           await scene.advanceSeconds(10);
         }),
@@ -163,7 +163,7 @@ for (const seed of seeds)
       const leader = cluster.store.leader() ?? '';
       const incident = expectOneIncident(
         t,
-        await play(t, scene, async () => {
+        await runFault(t, scene, async () => {
           simulation.pause(leader);
           await scene.advanceSeconds(9);
           simulation.resume(leader);
@@ -181,7 +181,7 @@ for (const seed of seeds)
     await t.test('a node crashes and recovers', async (t) => {
       const incident = expectOneIncident(
         t,
-        await play(t, scene, async () => {
+        await runFault(t, scene, async () => {
           scene.crash('node-1');
           cluster.machines.get('node-1')?.powerOff();
           await scene.advanceSeconds(3);
@@ -202,7 +202,7 @@ for (const seed of seeds)
       const traces = new Set(evictionSteps.slice(0, 6).map((kind) => findStep(incident, kind)?.traceId));
       t.match([...traces], [/^[0-9a-f]{32}$/], 'the failover is traced');
       t.equal(traces.size, 1, 'the trace continues across timers');
-      await play(t, scene, async () => {
+      await runFault(t, scene, async () => {
         scene.restart('node-1');
         await scene.advanceSeconds(15);
       });
@@ -210,7 +210,7 @@ for (const seed of seeds)
     });
 
     await t.test('history-0 is disconnected', async (t) => {
-      const incidents = await play(t, scene, async () => {
+      const incidents = await runFault(t, scene, async () => {
         scene.isolate('history-0');
         await scene.advanceSeconds(10);
         simulation.network.heal();
@@ -225,7 +225,7 @@ for (const seed of seeds)
 
     await t.test('a node is cut off, while history-0 and then the controller-manager crash', async (t) => {
       const activeInstance = scene.leaderOf('controller-manager');
-      const incidents = await play(t, scene, async () => {
+      const incidents = await runFault(t, scene, async () => {
         scene.isolate('node-2');
         await scene.advanceSeconds(22);
         scene.crash('history-0');
@@ -263,7 +263,7 @@ for (const seed of seeds)
       const activeInstance = scene.leaderOf('scheduler');
       const incident = expectOneIncident(
         t,
-        await play(t, scene, async () => {
+        await runFault(t, scene, async () => {
           simulation.pause(activeInstance);
           await scene.advanceSeconds(22);
           simulation.resume(activeInstance);
@@ -280,7 +280,7 @@ for (const seed of seeds)
       const followers = cluster.store.members().filter((name) => name !== cluster.store.leader());
       const incident = expectOneIncident(
         t,
-        await play(t, scene, async () => {
+        await runFault(t, scene, async () => {
           for (const name of followers) scene.crash(name);
           await scene.advanceSeconds(20);
           t.match((await scene.fetchIncidents()).at(-1), { state: 'ongoing', recoveredMs: undefined });
@@ -297,7 +297,7 @@ for (const seed of seeds)
     await t.test('both apiservers crash', async (t) => {
       const incident = expectOneIncident(
         t,
-        await play(t, scene, async () => {
+        await runFault(t, scene, async () => {
           for (const name of ['apiserver-0', 'apiserver-1']) scene.crash(name);
           await scene.advanceSeconds(3);
           t.equal((await scene.fetchIncidents()).at(-1)?.state, 'ongoing');

@@ -11,7 +11,7 @@ import type { HistoryBug } from '../src/planted/bugs.js';
 const trial = await Trial.start(1);
 
 await t.test('a lost quorum is reported, and waiting for a restart is not counted as a timer', async (t) => {
-  const { truth, incidents } = await trial.play([
+  const { truth, incidents } = await trial.runSchedule([
     { action: 'kill', role: 'leader', gapMs: 0, durationMs: 16_000 },
     { action: 'kill', role: 'follower', gapMs: 3_000, durationMs: 14_000 },
   ]);
@@ -35,7 +35,7 @@ await t.test('a lost quorum is reported, and waiting for a restart is not counte
 });
 
 await t.test('the incidents of a dead node and a paused leader agree with the clients', async (t) => {
-  const { truth, incidents } = await trial.play([
+  const { truth, incidents } = await trial.runSchedule([
     { action: 'kill', role: 'node', gapMs: 0, durationMs: 16_000 },
     { action: 'pause', role: 'leader', gapMs: 7_000, durationMs: 5_000 },
   ]);
@@ -65,10 +65,10 @@ await t.test('the incidents of a dead node and a paused leader agree with the cl
   ];
   await trial.scene.advanceSeconds(10);
   t.strictSame(
-    findMismatches(truth, await trial.retold(incidents, undefined)),
+    findMismatches(truth, await trial.replayIncidents(incidents, undefined)),
     [],
     'a restart changes no incident',
   );
   for (const [bug, checkPattern] of checksByBug)
-    t.match(findMismatches(truth, await trial.retold(incidents, bug)).join('\n'), checkPattern, `${bug} is noticed`);
+    t.match(findMismatches(truth, await trial.replayIncidents(incidents, bug)).join('\n'), checkPattern, `${bug} is noticed`);
 });

@@ -3,7 +3,7 @@
 
 import { readFileSync } from 'node:fs';
 import t from 'tap';
-import { controllerBugs, historyBugs, type PlantedBug, plant, storeBugs } from '../src/planted/bugs.js';
+import { controllerBugs, historyBugs, type PlantedBug, applyEdits, storeBugs } from '../src/planted/bugs.js';
 import { importWithBug } from '../src/planted/load.adapter.js';
 
 const bugsByService: readonly (readonly [string, Readonly<Record<string, PlantedBug>>])[] = [
@@ -16,24 +16,24 @@ t.test('each edit of each bug matches the compiled code exactly once', async (t)
   for (const [name, bugs] of bugsByService)
     for (const [bug, { edits }] of Object.entries(bugs)) {
       const readCompiledCode = (file: string) => readFileSync(new URL(file, import.meta.resolve(name)), 'utf8');
-      for (const edit of edits) t.doesNotThrow(() => plant(readCompiledCode(edit.file), [edit]), bug);
+      for (const edit of edits) t.doesNotThrow(() => applyEdits(readCompiledCode(edit.file), [edit]), bug);
     }
 });
 
 t.test('an edit that no longer matches the code is reported', async (t) => {
   const edit = { file: 'a.js', find: 'x = 1', replace: 'x = 2' };
-  t.equal(plant('let x = 1;', [edit]), 'let x = 2;');
-  t.throws(() => plant('let y = 1;', [edit]), {
+  t.equal(applyEdits('let x = 1;', [edit]), 'let x = 2;');
+  t.throws(() => applyEdits('let y = 1;', [edit]), {
     message: 'a.js contains this 0 times instead of once: x = 1',
   });
-  t.throws(() => plant('x = 1; x = 1;', [edit]), { message: /2 times/ });
+  t.throws(() => applyEdits('x = 1; x = 1;', [edit]), { message: /2 times/ });
 });
 
 t.test('planting a bug in a service leaves the plain import of that service unchanged', async (t) => {
   const [edit] = storeBugs.followerReadsLocally.edits;
-  const plain = await importWithBug('@kubelab/etcd-raft/core', undefined);
-  const planted = await importWithBug('@kubelab/etcd-raft/core', 'followerReadsLocally');
-  t.notOk(String(plain.Raft).includes(edit.replace));
-  t.ok(String(planted.Raft).includes(edit.replace));
-  t.equal(await importWithBug('@kubelab/etcd-raft/core', undefined), plain);
+  const plainModule = await importWithBug('@kubelab/etcd-raft/core', undefined);
+  const plantedModule = await importWithBug('@kubelab/etcd-raft/core', 'followerReadsLocally');
+  t.notOk(String(plainModule.Raft).includes(edit.replace));
+  t.ok(String(plantedModule.Raft).includes(edit.replace));
+  t.equal(await importWithBug('@kubelab/etcd-raft/core', undefined), plainModule);
 });

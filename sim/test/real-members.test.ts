@@ -24,10 +24,10 @@ t.test('three members elect a leader, commit, replace a killed leader, and a wat
       certFile: `${directory}/${name}.crt`,
       keyFile: `${directory}/${name}.key`,
     });
-  const port = 20_000 + world.random.int(10_000);
-  const addresses = memberNames.map((_, at) => ({ host: '127.0.0.1', port: port + at }));
+  const basePort = 20_000 + world.random.int(10_000);
+  const addresses = memberNames.map((_, at) => ({ host: '127.0.0.1', port: basePort + at }));
   const initialCluster = Object.fromEntries(
-    memberNames.map((name, at) => [name, { host: '127.0.0.1', port: port + at }]),
+    memberNames.map((name, at) => [name, { host: '127.0.0.1', port: basePort + at }]),
   );
   const telemetry = silentTelemetry(world, 'apiserver', 'apiserver-0');
   const members = await Promise.all(
@@ -44,7 +44,7 @@ t.test('three members elect a leader, commit, replace a killed leader, and a wat
         running: () => undefined,
         processInfo,
       });
-      const listen = { host: '127.0.0.1', port: port + at };
+      const listen = { host: '127.0.0.1', port: basePort + at };
       const dataDirectory = `${directory}/${name}`;
       return startEtcdRaft(world, {
         name,

@@ -4,16 +4,16 @@ import { type RunResult, runSeed } from '../src/run.js';
 
 t.test('recording does not change a run, and the recording is complete', async (t) => {
   const lines: string[] = [];
-  const plain = await runSeed({ seed: 10 });
-  const recorded = await runSeed({ seed: 10, record: (text) => void lines.push(text) });
-  t.equal(recorded.hash, plain.hash);
-  t.strictSame(recorded.story, plain.story);
+  const unrecordedRun = await runSeed({ seed: 10 });
+  const recordedRun = await runSeed({ seed: 10, record: (text) => void lines.push(text) });
+  t.equal(recordedRun.hash, unrecordedRun.hash);
+  t.strictSame(recordedRun.story, unrecordedRun.story);
   const { header, entries } = parseRecording(lines.join(''));
   t.match(header, { source: 'simulation', seed: 10 });
   const notes = entries.flatMap((entry) => ('note' in entry ? [entry.note] : []));
   t.strictSame(
     notes,
-    plain.story.map((line) => line.replace(/^ *[\d.]+ s {2}/, '')),
+    unrecordedRun.story.map((line) => line.replace(/^ *[\d.]+ s {2}/, '')),
     'the recording has a note for each timeline line',
   );
   const leaders = entries.flatMap((entry) =>

@@ -8,7 +8,7 @@ import { createRealWorld, type World } from '@kubelab/world';
 import t, { type Test } from 'tap';
 import type { ClusterOptions } from '../src/cluster/cluster-options.js';
 import { containerRanges } from '../src/cluster/container-deployment.js';
-import { blockRanges, releaseRanges } from '../src/processes/closed-ranges.js';
+import { blockRanges, unblockRanges } from '../src/processes/closed-ranges.js';
 import {
   blockRangesScript,
   countIcmpErrors,
@@ -106,14 +106,14 @@ async function testDocumentedRoute(t: Test) {
 
 async function testProcessCluster(t: Test) {
   const { firstMachine, countLeaks, countLeaksFrom } = await twoMachines(t);
-  const real = createRealWorld({ host: 'test' });
+  const realWorld = createRealWorld({ host: 'test' });
   const run: World['processes']['run'] = (options) =>
-    real.processes.run({
+    realWorld.processes.run({
       ...options,
       command: 'nsenter',
       args: [firstMachine.nsenterFlag, options.command, ...options.args],
     });
-  const world = { ...real, processes: { ...real.processes, run } };
+  const world = { ...realWorld, processes: { ...realWorld.processes, run } };
   const cluster: ClusterOptions = {
     port: 6443,
     nodes: 2,
@@ -123,27 +123,27 @@ async function testProcessCluster(t: Test) {
     ipFamilies: 'ipv4,ipv6',
   };
   const sameRangesCluster = { ...cluster, port: 6444 };
-  const routes = () => firstMachine.run('ip route show type unreachable; ip -6 route show type unreachable');
+  const listUnreachableRoutes = () => firstMachine.run('ip route show type unreachable; ip -6 route show type unreachable');
   for (const starting of [cluster, sameRangesCluster]) await blockRanges(world, starting);
-  await releaseRanges(world, sameRangesCluster);
+  await unblockRanges(world, sameRangesCluster);
   t.equal(
     countLeaks('10.64.2.7', '10.96.0.10'),
     0,
     'the ranges stay blocked after another cluster with the same ranges stops',
   );
-  t.match(routes(), 'fd6b:7562:6500::/48');
-  for (const stopping of [cluster, cluster]) await releaseRanges(world, stopping);
-  t.equal(routes(), '');
+  t.match(listUnreachableRoutes(), 'fd6b:7562:6500::/48');
+  for (const stopping of [cluster, cluster]) await unblockRanges(world, stopping);
+  t.equal(listUnreachableRoutes(), '');
   t.equal(countLeaks('10.64.2.7'), 1, 'the counter works');
 
   const joinableCluster = { ...cluster, runtime: 'process', advertiseAddress: '192.0.2.1' } as const;
   await blockRanges(world, joinableCluster);
   t.equal(countLeaks('10.64.128.7'), 0, 'the process runtime blocks the pod range of joined nodes');
-  await releaseRanges(world, joinableCluster);
-  t.equal(routes(), '');
+  await unblockRanges(world, joinableCluster);
+  t.equal(listUnreachableRoutes(), '');
 
   const hollowCluster = { ...cluster, hollowNodes: 259 };
-  const rules = firstMachine.run('ip rule add priority 9 from 10.64.0.0/16 table 9; ip rule');
+  const originalRules = firstMachine.run('ip rule add priority 9 from 10.64.0.0/16 table 9; ip rule');
   for (const starting of [hollowCluster, hollowCluster]) await blockRanges(world, starting);
   t.equal(countLeaks('10.128.0.2'), 1, 'host programs can still reach the hollow pod range');
   const pod = await createNetworkNamespace(t);
@@ -156,8 +156,8 @@ async function testProcessCluster(t: Test) {
     'packets from a real pod to hollow pods do not leak',
   );
   t.equal(countLeaksFrom(pod, ['10.129.3.2']), 1, 'no hollow node has this address');
-  await releaseRanges(world, hollowCluster);
-  t.equal(firstMachine.run('ip rule'), rules);
+  await unblockRanges(world, hollowCluster);
+  t.equal(firstMachine.run('ip rule'), originalRules);
 }
 
 if (spawnSync('unshare', ['--net', 'nft', 'list', 'tables']).status === 0) {

@@ -41,9 +41,9 @@ t.test(
       const keyMounts = volumes.filter((volume) => volume.startsWith('pki'));
       if (!identities.has(identity)) t.strictSame(keyMounts, [], service);
       else t.match(keyMounts, [new RegExp(`^pki-${identity}:/(state/)?pki:ro$`)], service);
-      const requested = command.flatMap((flag) => /=\/pki\/(.*)$/.exec(flag)?.[1] ?? []);
+      const referencedFiles = command.flatMap((flag) => /=\/pki\/(.*)$/.exec(flag)?.[1] ?? []);
       t.strictSame(
-        requested.filter((file) => file !== `${identity}.peers.json` && !identities.get(identity)?.includes(file)),
+        referencedFiles.filter((file) => file !== `${identity}.peers.json` && !identities.get(identity)?.includes(file)),
         [],
         `${service} has its files`,
       );

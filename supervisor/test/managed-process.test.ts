@@ -5,15 +5,15 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { ManagedProcess } from '../src/processes/managed-process.js';
-import { reportedStatus } from '../src/processes/prober.js';
+import { statusFromNotification } from '../src/processes/prober.js';
 import { createProgress } from '../src/processes/progress.js';
 import { recordDataLoss, restartDelayMs } from '../src/processes/restarts.js';
 
 t.test('an oversized output file is truncated, and still shows why the component exited', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-output-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
-  const real = createRealWorld({ host: 'supervisor' });
-  const timers = { ...real.timers, setInterval: (work: () => void) => real.timers.setInterval(work, 20) };
+  const realWorld = createRealWorld({ host: 'supervisor' });
+  const timers = { ...realWorld.timers, setInterval: (work: () => void) => realWorld.timers.setInterval(work, 20) };
   const entry = join(folder, 'talkative.cjs');
   const script = `process.stderr.write('x'.repeat(3 << 20));
     require('node:fs').writeFileSync('talked', '');
@@ -22,8 +22,8 @@ t.test('an oversized output file is truncated, and still shows why the component
   writeFileSync(entry, script);
   const component = new ManagedProcess(
     {
-      world: { ...real, timers },
-      log: silentTelemetry(real, 'cli', 'supervisor').log,
+      world: { ...realWorld, timers },
+      log: silentTelemetry(realWorld, 'cli', 'supervisor').log,
       env: {},
       node: process.execPath,
       root: folder,
@@ -40,10 +40,10 @@ t.test('an oversized output file is truncated, and still shows why the component
   );
   await component.start();
   const size = () => statSync(join(folder, 'talkative-0.err')).size;
-  while (!existsSync(join(folder, 'talked'))) await real.timers.sleep(10);
-  while (size() > 0) await real.timers.sleep(10);
+  while (!existsSync(join(folder, 'talked'))) await realWorld.timers.sleep(10);
+  while (size() > 0) await realWorld.timers.sleep(10);
   await component.stop(10_000);
-  while (component.lastError === undefined) await real.timers.sleep(10);
+  while (component.lastError === undefined) await realWorld.timers.sleep(10);
   t.equal(component.lastError, 'the reason');
   t.equal(size(), 'the reason'.length);
 });
@@ -60,14 +60,14 @@ t.test('a component reports that it is ready, and waiting callers get a response
   // Disables the response timeout, so that only a notification can complete a wait.
   const hourMs = 3_600_000;
   const timers = { ...world.timers, setTimeout: (work: () => void) => world.timers.setTimeout(work, hourMs) };
-  const reported = () => [reportedStatus(component)];
-  let responds = false;
+  const getReportedStatuses = () => [statusFromNotification(component)];
+  let passesStatusCheck = false;
   const status = async () => ({
-    ready: responds,
+    ready: passesStatusCheck,
     api: '',
-    components: reported().map((status) => ({ ...status, ready: responds })),
+    components: getReportedStatuses().map((status) => ({ ...status, ready: passesStatusCheck })),
   });
-  const progress = createProgress(timers, reported, status, '');
+  const progress = createProgress(timers, getReportedStatuses, status, '');
   const component = new ManagedProcess(
     {
       world,
@@ -94,7 +94,7 @@ t.test('a component reports that it is ready, and waiting callers get a response
     { ready: false, components: [{ role: 'leader', ready: false }] },
     'a component that fails its status check is not ready',
   );
-  responds = true;
+  passesStatusCheck = true;
   t.match(await progress.nextStatus(0), { ready: true, components: [{ role: 'leader' }] });
   const statusAfterExit = progress.nextStatus(1);
   await component.stop(10_000);

@@ -7,8 +7,8 @@ import type { Change } from '../src/control/reconfigure-contract.js';
 import { SimulatedStore } from './reconfigure-store.js';
 
 const addMember: Change = { action: 'add', kind: 'etcd-raft', own: {} };
-const remove = (number: number): Change => ({ action: 'remove', name: `etcd-raft-${number}`, force: false });
-const replace = (number: number): Change => ({ action: 'replace', name: `etcd-raft-${number}` });
+const removeMember = (number: number): Change => ({ action: 'remove', name: `etcd-raft-${number}`, force: false });
+const replaceMember = (number: number): Change => ({ action: 'replace', name: `etcd-raft-${number}` });
 const memberNames = (...numbers: number[]) => numbers.map((number) => `etcd-raft-${number}`);
 
 async function startStore(seed: number): Promise<SimulatedStore> {
@@ -52,7 +52,7 @@ t.test(
       const store = await startStore(seed);
       const finishWriting = startWriting(store);
       const { random } = store.simulation.world('killer');
-      for (const change of [addMember, addMember, remove(0), replace(1), remove(2), replace(4)]) {
+      for (const change of [addMember, addMember, removeMember(0), replaceMember(1), removeMember(2), replaceMember(4)]) {
         await store.run(store.reconfigurer.accept(change));
         // Mix short and long delays, so that kills happen both during steps (milliseconds) and between them
         // (up to a second).
@@ -83,18 +83,18 @@ t.test('a removal that would lose the quorum is refused, but the dead member can
   store.kill('etcd-raft-2');
   await store.advanceTime(3_000);
   const optionsBefore = store.stored;
-  for (const change of [remove(0), replace(0)])
+  for (const change of [removeMember(0), replaceMember(0)])
     await t.rejects(
       store.run(store.reconfigurer.accept(change)),
       /need 2 of 2 members, and etcd-raft-2 is down/,
     );
   t.equal(store.stored, optionsBefore);
-  for (const change of [remove(2), remove(0)]) {
+  for (const change of [removeMember(2), removeMember(0)]) {
     await store.run(store.reconfigurer.accept(change));
     await store.waitForChanges();
   }
   t.strictSame(await store.listMembers(), memberNames(1));
-  await t.rejects(store.run(store.reconfigurer.accept(remove(1))), /etcd-raft-1 is the last member/);
+  await t.rejects(store.run(store.reconfigurer.accept(removeMember(1))), /etcd-raft-1 is the last member/);
   await store.run(store.reconfigurer.accept(addMember));
   await store.waitForChanges();
   t.strictSame(await store.listMembers(), memberNames(0, 1));
@@ -102,12 +102,12 @@ t.test('a removal that would lose the quorum is refused, but the dead member can
 
 t.test('a removal waits if a member fails after it was accepted', async (t) => {
   const store = await startStore(2);
-  await store.run(store.reconfigurer.accept(remove(0)));
+  await store.run(store.reconfigurer.accept(removeMember(0)));
   store.kill('etcd-raft-1');
   await store.advanceTime(10_000);
   t.match(store.reconfigurer.progress('etcd-raft-0'), { done: false, waitsFor: /would lose quorum/ });
   t.strictSame(await store.listMembers(), memberNames(0, 1, 2));
-  await store.run(store.reconfigurer.accept(replace(1)));
+  await store.run(store.reconfigurer.accept(replaceMember(1)));
   await store.waitForChanges();
   t.strictSame(await store.listMembers(), memberNames(1, 2));
 });
@@ -116,7 +116,7 @@ t.test('without a quorum, all membership changes are refused', async (t) => {
   const store = await startStore(3);
   for (const name of memberNames(1, 2)) store.kill(name);
   await store.advanceTime(5_000);
-  for (const change of [addMember, remove(1), replace(1)])
+  for (const change of [addMember, removeMember(1), replaceMember(1)])
     await t.rejects(store.run(store.reconfigurer.accept(change)), /change only while there is a quorum/);
 });
 
@@ -127,7 +127,7 @@ t.test('a member that cannot start stays a learner, blocks further joins, and ca
   await store.advanceTime(10_000);
   t.strictSame(await store.listMembers(), [...memberNames(0, 1, 2), 'etcd-raft-3?']);
   await t.rejects(store.run(store.reconfigurer.accept(addMember)), /etcd-raft-3 is still joining/);
-  await store.run(store.reconfigurer.accept(remove(3)));
+  await store.run(store.reconfigurer.accept(removeMember(3)));
   await store.waitForChanges();
   t.strictSame(await store.listMembers(), memberNames(0, 1, 2));
 });

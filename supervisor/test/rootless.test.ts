@@ -98,12 +98,12 @@ const listenOnFreePort = (server: Server): Promise<number> =>
 
 const readUntilClose = (socket: Socket): Promise<string> =>
   new Promise((resolve) => {
-    let received = '';
+    let receivedText = '';
     socket.on('data', (chunk: Buffer) => {
-      received += chunk.toString('utf8');
+      receivedText += chunk.toString('utf8');
     });
     socket.on('error', (error: NodeJS.ErrnoException) => resolve(`${error.code}`));
-    socket.on('close', () => resolve(received));
+    socket.on('close', () => resolve(receivedText));
   });
 
 t.test('a client that closes its sending side first receives the whole response', async (t) => {
@@ -213,17 +213,17 @@ t.test('the egress socket carries datagrams, and disconnects when the target ref
   await once(target, 'listening');
   target.on('message', (message, { port, address }) => target.send(`${message}!`, port, address));
   const client = connect(join(directory, 'egress'));
-  let received = '';
+  let receivedText = '';
   client.on('data', (data) => {
-    received += String(data);
+    receivedText += String(data);
   });
   client.write(
     `CONNECT 127.0.0.1:${target.address().port} HTTP/1.1\r\nKubelab-Protocol: UDP\r\n\r\n\0\x01a\0\x02b`,
   );
-  while (!received.includes('a!')) await once(client, 'data');
+  while (!receivedText.includes('a!')) await once(client, 'data');
   client.write('c');
-  while (!received.includes('bc!')) await once(client, 'data');
-  t.equal(received, 'HTTP/1.1 200 Connection established\r\n\r\n\0\x02a!\0\x03bc!');
+  while (!receivedText.includes('bc!')) await once(client, 'data');
+  t.equal(receivedText, 'HTTP/1.1 200 Connection established\r\n\r\n\0\x02a!\0\x03bc!');
   await new Promise<void>((resolve) => target.close(resolve));
   client.write('\0\x01d');
   await once(client, 'close');
@@ -240,9 +240,9 @@ t.test('the egress proxy and published ports survive running out of file descrip
     return listen.apply(this, args);
   });
   const egress = await serveEgress(join(directory, 'egress'));
-  const published = createServer();
-  const port = await listenOnFreePort(published);
-  const stopForwarding = serveOutside(world, published, { host: '127.0.0.1', port });
+  const publishedServer = createServer();
+  const port = await listenOnFreePort(publishedServer);
+  const stopForwarding = serveOutside(world, publishedServer, { host: '127.0.0.1', port });
   t.equal(servers.length, 2);
   // Node.js emits an error for each failed accept(2). Emit two, to check that the handler stays installed.
   for (const _ of [1, 2])

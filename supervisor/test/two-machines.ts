@@ -36,12 +36,12 @@ export async function twoMachines(t: Test) {
     run(`ip link set lo up; ip link set eth0 up; ip addr add 192.0.2.${at + 1}/24 dev eth0
       ip route add default via 192.0.2.254`);
   }
-  const packetCount = () => Number(/packets (\d+)/.exec(router.run('nft list table ip test'))?.[1]);
+  const readPacketCount = () => Number(/packets (\d+)/.exec(router.run('nft list table ip test'))?.[1]);
   /** Sends a datagram to each address, and returns how many leaked to the router's external interface. */
   const countLeaksFrom = ({ run }: typeof firstMachine, addresses: readonly string[]) => {
-    const countBefore = packetCount();
+    const countBefore = readPacketCount();
     run(addresses.map((address) => `echo >/dev/udp/${address}/9 || :`).join('\n'));
-    return packetCount() - countBefore;
+    return readPacketCount() - countBefore;
   };
   // The bridge's ports need a moment until they forward. A refused TCP connection proves that packets pass in
   // both directions.

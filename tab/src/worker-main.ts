@@ -3,11 +3,11 @@
 import type { ToWorker } from '@kubelab/dashboard/tab';
 import { decodeMoment, momentBefore } from './run/moment.js';
 import { Replayer } from './run/replica.js';
-import { DashboardServer, errorText, type Post } from './view/page-server.js';
+import { DashboardServer, errorText, type PostToDashboard } from './view/page-server.js';
 
 interface Port {
   onmessage: (event: { readonly data: ToWorker }) => void;
-  postMessage: Post;
+  postMessage: PostToDashboard;
 }
 
 /**
@@ -22,11 +22,11 @@ declare const self: Port & {
 const replayer = new Replayer();
 let server: DashboardServer | undefined;
 
-async function receive(message: ToWorker, post: Post): Promise<void> {
+async function handleMessage(message: ToWorker, post: PostToDashboard): Promise<void> {
   switch (message.type) {
     case 'trail':
       // Replays the run up to an earlier time, so that a later rewind can continue from there.
-      await replayer.reach(
+      await replayer.replayTo(
         message.site,
         momentBefore(decodeMoment(message.moment), Math.round(message.atMs * 1_000)),
       );
@@ -43,10 +43,10 @@ async function receive(message: ToWorker, post: Post): Promise<void> {
 }
 
 function listen(port: Port): void {
-  const post: Post = (message) => port.postMessage(message);
+  const post: PostToDashboard = (message) => port.postMessage(message);
   const reportFailure = (error: unknown) =>
     post({ type: 'phase', phase: { type: 'failed', message: errorText(error) } });
-  port.onmessage = ({ data }) => void receive(data, post).catch(reportFailure);
+  port.onmessage = ({ data }) => void handleMessage(data, post).catch(reportFailure);
   self.onerror = reportFailure;
 }
 

@@ -18,13 +18,13 @@ export interface OutageCase {
 
 export const applyCommand = (apiVersion: string, kind: string, name: string, fields: object) =>
   `echo '${JSON.stringify({ apiVersion, kind, metadata: { name }, ...fields })}' | K apply -f -`;
-export const patch = (object: string, spec: object) => `K patch ${object} -p '${JSON.stringify({ spec })}'`;
-const patchPodSpec = (spec: object) => patch('deployment web', { template: { spec } });
+export const patchCommand = (object: string, spec: object) => `K patch ${object} -p '${JSON.stringify({ spec })}'`;
+const patchPodSpec = (spec: object) => patchCommand('deployment web', { template: { spec } });
 const patchContainer = (fields: object) => patchPodSpec({ containers: [{ name: 'web', ...fields }] });
-const policy = (spec: object) => applyCommand('networking.k8s.io/v1', 'NetworkPolicy', 'deny', { spec });
+const applyPolicy = (spec: object) => applyCommand('networking.k8s.io/v1', 'NetworkPolicy', 'deny', { spec });
 const deletePods = 'sleep 2; K delete pods -l app=web --wait=false';
 const labels = { app: 'web' };
-const wrongSelector = patch('service web', { selector: { app: 'wbe' } });
+const wrongSelector = patchCommand('service web', { selector: { app: 'wbe' } });
 const wrongImage = 'K set image deployment/web web=missing:2';
 const selectorDiff = 'spec.selector: {"app":"web"} -> {"app":"wbe"}';
 const imageDiff = 'image: "kubelab/echo" -> "missing:2"';
@@ -103,16 +103,16 @@ export const breakOtherKinds = [
 export const outageCases: Readonly<Record<string, OutageCase>> = {
   selector: { change: `${wrongSelector}; K label service web team=a`, tells: [selectorDiff] },
   port: {
-    change: patch('service web', { ports: [{ port: 80, targetPort: 8081 }] }),
+    change: patchCommand('service web', { ports: [{ port: 80, targetPort: 8081 }] }),
     tells: ['targetPort: 8080 -> 8081'],
     needsClient: true,
   },
   'port-name': {
-    change: patch('service web', { ports: [{ port: 80, targetPort: 'htp' }] }),
+    change: patchCommand('service web', { ports: [{ port: 80, targetPort: 'htp' }] }),
     tells: ['targetPort: 8080 -> "htp"'],
   },
   'port-gone': {
-    change: `${patch('service web', { ports: [{ port: 81, targetPort: 8080 }] })} --type=merge`,
+    change: `${patchCommand('service web', { ports: [{ port: 81, targetPort: 8080 }] })} --type=merge`,
     tells: ['port: 80 -> 81'],
     needsClient: true,
   },
@@ -121,7 +121,7 @@ export const outageCases: Readonly<Record<string, OutageCase>> = {
     tells: [imageDiff],
   },
   rolling: {
-    change: `${patch('deployment web', { strategy: { type: 'RollingUpdate' } })}; ${wrongImage}`,
+    change: `${patchCommand('deployment web', { strategy: { type: 'RollingUpdate' } })}; ${wrongImage}`,
     whyTarget: 'deploy/web',
     tells: [imageDiff, 'rollout'],
   },
@@ -173,9 +173,9 @@ export const outageCases: Readonly<Record<string, OutageCase>> = {
     change: `${applyCommand('v1', 'ResourceQuota', 'none', { spec: { hard: { pods: '0' } } })}; ${deletePods}`,
     tells: [/create[sd] ResourceQuota quota\/none/, 'spec.hard.pods: "0"'],
   },
-  policy: { change: policy({ podSelector: {} }), tells: [/create[sd] NetworkPolicy policy\/deny/] },
+  policy: { change: applyPolicy({ podSelector: {} }), tells: [/create[sd] NetworkPolicy policy\/deny/] },
   'policy-peer': {
-    change: policy({
+    change: applyPolicy({
       podSelector: {},
       ingress: [{ from: [{ podSelector: { matchLabels: { app: 'other' } } }] }],
     }),

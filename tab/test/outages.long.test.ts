@@ -19,7 +19,7 @@ async function listIncidents(namespace: string) {
   return incidents.filter(({ title }) => title.includes(` ${namespace}/`));
 }
 
-async function reportsIn(namespace: string): Promise<string> {
+async function readReports(namespace: string): Promise<string> {
   let text = '';
   for (const { id } of await listIncidents(namespace)) text += await sh(`kubelab incidents ${id} --all`);
   return text.replace(/\s+/g, ' ');
@@ -41,7 +41,7 @@ t.test(
     await advanceTime(run, cases.length > sample.length ? 18_000 : 7_000);
     for (const [name, { tells, whyTarget = 'service/web' }] of cases) {
       const whyOutput = await sh(`kubelab why ${whyTarget} -n ${name}`);
-      const report = await reportsIn(name);
+      const report = await readReports(name);
       // The case `two` makes two breaking changes, so its incident count is not checked.
       if (name !== 'two')
         t.equal((await listIncidents(name)).length, Math.min(tells.length, 1), `${name}: incidents`);
@@ -93,7 +93,7 @@ t.test('an incident is resolved when its cause is fixed, even after history-0 re
       [state],
       name,
     );
-  t.match(await reportsIn('selector'), '{"app":"wbe"} -> {"app":"web"}');
+  t.match(await readReports('selector'), '{"app":"wbe"} -> {"app":"web"}');
 });
 
 t.test('`kubelab logs` looks for a pod in the namespace of the context', async (t) => {
@@ -117,7 +117,7 @@ t.test('`kubelab why` explains StatefulSets, DaemonSets, CronJobs and unbound PV
 
 t.test('the incident of a real exercise shows the symptom but hides the cause', async (t) => {
   await sh('kubelab exercise start lost-greeting; sleep 8');
-  const report = await reportsIn('exercise');
+  const report = await readReports('exercise');
   t.match(report, 'is stuck in its rollout');
   t.notMatch(report, /ConfigMap/i);
   t.match(await sh('kubelab why deployment/web -n exercise'), /ConfigMap .* has no key/);
@@ -129,7 +129,7 @@ t.test('in an exercise, only `why` reveals the cause', async (t) => {
     `kubectl label namespace good kubelab.dev/exercise=true; ${outageCases.selector?.change}; sleep 3`,
     'good',
   );
-  const report = await reportsIn('good');
+  const report = await readReports('good');
   t.match(report, 'kubelab why service/web -n good');
   t.notMatch(report, /wbe/);
   t.match(await sh('kubelab why service/web -n good'), /wbe/);

@@ -16,12 +16,12 @@ const pod = {
 };
 
 function openDashboard(t: Test, moment?: string): FakeDashboard {
-  const page = new FakeDashboard(
+  const dashboard = new FakeDashboard(
     site,
     moment === undefined ? { seed: 5 } : { moment, paused: true, speed: 1 },
   );
-  t.teardown(() => page.server.stop());
-  return page;
+  t.teardown(() => dashboard.server.stop());
+  return dashboard;
 }
 
 const readRequests: readonly (readonly [string, object?])[] = [
@@ -42,13 +42,13 @@ const readRequests: readonly (readonly [string, object?])[] = [
 ];
 
 /** Sends every kind of read request, and returns the response texts of those that failed. */
-async function readEverything(page: FakeDashboard): Promise<string[]> {
+async function readEverything(dashboard: FakeDashboard): Promise<string[]> {
   const queries = ['scheduler-0', 'scheduler-1'].flatMap((name) => [
     wireCall(name, 'debug.whatIf', { pod }),
     wireCall(name, 'debug.decisions', { pod: 'default/solo' }),
   ]);
-  await Promise.all([page.call('complete', 'kubectl get pods s'), page.call('pending', 'all')]);
-  const responses = await Promise.all([...readRequests, ...queries].map(([url, body]) => page.fetch(url, body)));
+  await Promise.all([dashboard.call('complete', 'kubectl get pods s'), dashboard.call('pending', 'all')]);
+  const responses = await Promise.all([...readRequests, ...queries].map(([url, body]) => dashboard.fetch(url, body)));
   // The standby scheduler is expected to refuse.
   return responses
     .filter(({ status, text }) => status !== 200 && !text.includes('stands by'))
@@ -56,21 +56,21 @@ async function readEverything(page: FakeDashboard): Promise<string[]> {
 }
 
 t.test('reads, watches and speed changes do not affect the simulation', async (t) => {
-  const page = openDashboard(t);
-  await page.call('setSpeed', 5);
-  const liveOutput = page.socket('/dashboard/live', { contents: true });
-  const watch = page.socket('/api/v1/pods?watch=true');
+  const dashboard = openDashboard(t);
+  await dashboard.call('setSpeed', 5);
+  const liveOutput = dashboard.socket('/dashboard/live', { contents: true });
+  const watch = dashboard.socket('/api/v1/pods?watch=true');
   for (const method of ['chaos.follow', 'verdict.follow', 'exercise.follow'])
-    page.socket(streamUrl(method), {});
+    dashboard.socket(streamUrl(method), {});
   const keepReading = async (durationMs: number) => {
-    for (let passedMs = 0; passedMs < durationMs; passedMs += 1_000) {
-      const nextMs = page.elapsedMs + 1_000;
-      await Promise.all([readEverything(page), eventually(() => page.elapsedMs >= nextMs)]);
+    for (let elapsedMs = 0; elapsedMs < durationMs; elapsedMs += 1_000) {
+      const nextMs = dashboard.elapsedMs + 1_000;
+      await Promise.all([readEverything(dashboard), eventually(() => dashboard.elapsedMs >= nextMs)]);
     }
   };
-  t.equal((await page.fetch('/api/v1/namespaces/default/pods', pod)).status, 201);
+  t.equal((await dashboard.fetch('/api/v1/namespaces/default/pods', pod)).status, 201);
   await keepReading(5_000);
-  const logResponse = page.fetch('/api/v1/namespaces/default/pods/solo/log?follow=true');
+  const logResponse = dashboard.fetch('/api/v1/namespaces/default/pods/solo/log?follow=true');
   const commands = [
     'kubectl create deployment web --image=nginx --replicas=4',
     'kubelab kill leader',
@@ -81,69 +81,69 @@ t.test('reads, watches and speed changes do not affect the simulation', async (t
     'kubectl top pods; kubectl get pods -o wide; kubelab incidents',
   ];
   for (const line of commands) {
-    await page.call('run', line);
+    await dashboard.call('run', line);
     await keepReading(2_000);
   }
-  await page.fetch(...wireCall('chaos-0', 'verdict.start', { clients: 1 }));
+  await dashboard.fetch(...wireCall('chaos-0', 'verdict.start', { clients: 1 }));
   await keepReading(2_000);
-  await page.call('pause');
-  t.strictSame(await readEverything(page), [], 'all reads work during a pause');
+  await dashboard.call('pause');
+  t.strictSame(await readEverything(dashboard), [], 'all reads work during a pause');
   t.equal((await logResponse).status, 200);
   t.match(watch(), '"phase":"Running"');
   await eventually(() => liveOutput().includes('"traffic"') && liveOutput().includes('"raft"'));
-  t.strictSame(page.inputLabels, ['POST /api/v1/namespaces/default/pods', ...commands, 'verdict start']);
+  t.strictSame(dashboard.inputLabels, ['POST /api/v1/namespaces/default/pods', ...commands, 'verdict start']);
 
-  const moment = await page.call('moment');
+  const moment = await dashboard.call('moment');
   t.ok(moment.length < 800, `the link is short: ${moment.length}`);
   const replayedDashboard = openDashboard(t, moment);
   t.equal(await replayedDashboard.call('moment'), moment, 'a replay without dashboard reads has the same hash');
-  t.equal(replayedDashboard.output, page.output);
-  t.match(replayedDashboard.phases[0], { type: 'replaying', totalMs: page.elapsedMs });
+  t.equal(replayedDashboard.output, dashboard.output);
+  t.match(replayedDashboard.phases[0], { type: 'replaying', totalMs: dashboard.elapsedMs });
   t.strictSame(replayedDashboard.phases.at(-1), { type: 'ready' });
 });
 
 t.test('time is paused in a hidden tab, and the dashboard can read objects while etcd is down', async (t) => {
-  const page = openDashboard(t);
-  await page.call('setHidden', true);
-  const momentBefore = await page.call('moment');
+  const dashboard = openDashboard(t);
+  await dashboard.call('setHidden', true);
+  const momentBefore = await dashboard.call('moment');
   await sleep(300);
-  t.equal(await page.call('moment'), momentBefore);
-  await t.rejects(page.call('setSpeed', Number.NaN), /between 0.001 and 100/);
-  await t.rejects(page.call('drop', 1), /already arrived/);
-  await page.call('setHidden', false);
-  await page.call('setSpeed', 100);
-  await page.call('run', 'kubelab stop etcd-raft; echo done');
-  await eventually(() => page.output.includes('done'));
-  t.match(await page.fetch('/api/v1/nodes'), { status: 200, text: 'node-3' });
+  t.equal(await dashboard.call('moment'), momentBefore);
+  await t.rejects(dashboard.call('setSpeed', Number.NaN), /between 0.001 and 100/);
+  await t.rejects(dashboard.call('drop', 1), /already arrived/);
+  await dashboard.call('setHidden', false);
+  await dashboard.call('setSpeed', 100);
+  await dashboard.call('run', 'kubelab stop etcd-raft; echo done');
+  await eventually(() => dashboard.output.includes('done'));
+  t.match(await dashboard.fetch('/api/v1/nodes'), { status: 200, text: 'node-3' });
 });
 
 t.test('a lab that waits for the user continues after a reload', async (t) => {
-  const page = openDashboard(t);
+  const dashboard = openDashboard(t);
   const head = { lab: 'leader-failover', step: true };
-  const events = page.socket(streamUrl('scenario.run'), head);
+  const events = dashboard.socket(streamUrl('scenario.run'), head);
   await eventually(() => events() !== '');
-  await page.call('pause');
-  const replayedDashboard = openDashboard(t, await page.call('moment'));
+  await dashboard.call('pause');
+  const replayedDashboard = openDashboard(t, await dashboard.call('moment'));
   t.strictSame(await replayedDashboard.call('openStreams'), [{ component: 'chaos-0', method: 'scenario.run', head }]);
   const replayedEvents = replayedDashboard.socket(streamUrl('scenario.run'), head);
   await eventually(() => replayedEvents() !== '');
   t.equal(replayedEvents(), events());
   t.equal(replayedDashboard.inputLabels.length, 1, 'the lab is not started twice');
-  await page.reload();
-  const reloadedEvents = page.socket(streamUrl('scenario.run'), head);
+  await dashboard.reload();
+  const reloadedEvents = dashboard.socket(streamUrl('scenario.run'), head);
   await eventually(() => reloadedEvents() !== '');
   t.equal(reloadedEvents(), events(), 'a worker that outlives the reload repeats the events');
-  t.strictSame(page.inputLabels, replayedDashboard.inputLabels, 'the reload has not stopped the lab');
+  t.strictSame(dashboard.inputLabels, replayedDashboard.inputLabels, 'the reload has not stopped the lab');
 });
 
 t.test('a link from another version shows a notice, and its replay can be stopped', async (t) => {
-  const page = openDashboard(
+  const dashboard = openDashboard(
     t,
     encodeMoment({ version: '0.1.2', build: 'older', seed: 1, atUs: 3_600e6, hash: '', inputs: [] }),
   );
-  await page.call('stopReplay');
-  t.match(page.phases.at(-1), { type: 'ready', notice: /another version \(kubelab 0.1.2, build older\)/ });
-  t.ok(decodeMoment(await page.call('moment')).atUs < 60e6);
+  await dashboard.call('stopReplay');
+  t.match(dashboard.phases.at(-1), { type: 'ready', notice: /another version \(kubelab 0.1.2, build older\)/ });
+  t.ok(decodeMoment(await dashboard.call('moment')).atUs < 60e6);
 });
 
 t.test('invalid inputs are refused by the cluster, and a wrong hash is reported', async (t) => {
@@ -159,11 +159,11 @@ t.test('invalid inputs are refused by the cluster, and a wrong hash is reported'
     { type: 'command', line: 'kubectl get nodes' },
   ] as const;
   const timed = inputs.map((input) => ({ atUs: 0, input }));
-  const page = openDashboard(
+  const dashboard = openDashboard(
     t,
     encodeMoment({ ...site, seed: 1, atUs: 3e6, hash: '00000000', inputs: timed }),
   );
-  await page.call('pause');
-  t.match(page.phases.at(-1), { type: 'ready', notice: /produced different messages/ });
-  t.match(page.output, /node-1 +Ready/);
+  await dashboard.call('pause');
+  t.match(dashboard.phases.at(-1), { type: 'ready', notice: /produced different messages/ });
+  t.match(dashboard.output, /node-1 +Ready/);
 });

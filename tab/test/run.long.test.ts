@@ -36,18 +36,18 @@ t.test('an election advances message by message, and a dropped vote forces anoth
   await run.apply({ type: 'call', component: 'chaos-0', method: 'chaos.heal', head: {} });
   await advanceTime(run, 3_000);
 
-  const rewound = await startRun(3);
-  await rewound.replay(decodeMoment(encodeMoment(run.momentAt(momentBefore.atUs))));
-  t.strictSame(rewound.moment(), momentBefore, 'a rewind reaches the moment before the drop');
-  t.ok(rewound.isPrefixOf(run.moment()));
-  t.notOk(rewound.isPrefixOf({ ...run.moment(), seed: momentBefore.seed + 1 }));
-  t.notOk(rewound.isPrefixOf(run.momentAt(momentBefore.atUs - 1)), 'a run is not a prefix of an earlier moment');
+  const rewoundRun = await startRun(3);
+  await rewoundRun.replay(decodeMoment(encodeMoment(run.momentAt(momentBefore.atUs))));
+  t.strictSame(rewoundRun.moment(), momentBefore, 'a rewind reaches the moment before the drop');
+  t.ok(rewoundRun.isPrefixOf(run.moment()));
+  t.notOk(rewoundRun.isPrefixOf({ ...run.moment(), seed: momentBefore.seed + 1 }));
+  t.notOk(rewoundRun.isPrefixOf(run.momentAt(momentBefore.atUs - 1)), 'a run is not a prefix of an earlier moment');
   t.notOk(
     run.isPrefixOf({ ...run.moment(), inputs: momentBefore.inputs }),
     'a run is not a prefix of a moment that lacks one of its inputs',
   );
-  await rewound.replay(run.moment());
-  t.strictSame(rewound.moment(), run.moment(), 'a replay without single-stepping reaches the same hash');
+  await rewoundRun.replay(run.moment());
+  t.strictSame(rewoundRun.moment(), run.moment(), 'a replay without single-stepping reaches the same hash');
 });
 
 t.test('a dropped request breaks its connection, and never arrives', async (t) => {

@@ -3,7 +3,7 @@
 import t from 'tap';
 import { randomAwkScript, mutatedAwkScript } from './shell-subset/awk-grammar.js';
 import { Chooser } from './shell-subset/chooser.js';
-import { mutatedPrintfScript, printfScript } from './shell-subset/printf-grammar.js';
+import { mutatedPrintfScript, randomPrintfScript } from './shell-subset/printf-grammar.js';
 import { type ReferenceShell, runReal, runSimulated } from './shell-subset/run-script.js';
 import { mutatedSedScript, sedScript } from './shell-subset/sed-grammar.js';
 import { mutatedShellScript, shellScript } from './shell-subset/sh-grammar.js';
@@ -23,7 +23,7 @@ const suites: readonly Suite[] = [
   { name: 'sh', generate: shellScript },
   { name: 'sed', generate: sedScript },
   { name: 'awk', generate: randomAwkScript },
-  { name: 'printf', generate: printfScript, reference: 'dash' },
+  { name: 'printf', generate: randomPrintfScript, reference: 'dash' },
   { name: 'sh', generate: mutatedShellScript, isMutated: true },
   { name: 'sed', generate: mutatedSedScript, isMutated: true },
   { name: 'awk', generate: mutatedAwkScript, isMutated: true },
@@ -43,13 +43,13 @@ for (const { name, generate, reference = 'bash', isMutated = false } of suites) 
       const differences: object[] = [];
       let successes = 0;
       for (const [index, script] of scripts.entries()) {
-        const real = realResults[index];
+        const realResult = realResults[index];
         const simulated = await runSimulated(script, files);
-        const isSame = simulated.stdout === real?.stdout && simulated.status === real.status;
+        const isSame = simulated.stdout === realResult?.stdout && simulated.status === realResult.status;
         const isRefused = /not supported in the browser|unsupported syntax/.test(simulated.stderr);
-        const isRejectedByBoth = simulated.stderr !== '' && simulated.status !== 0 && real?.status !== 0;
+        const isRejectedByBoth = simulated.stderr !== '' && simulated.status !== 0 && realResult?.status !== 0;
         const isAccepted = isMutated ? isSame || isRefused || isRejectedByBoth : isSame && !isRefused;
-        if (!isAccepted) differences.push({ script, real, simulated });
+        if (!isAccepted) differences.push({ script, real: realResult, simulated });
         if (isSame && simulated.status === 0) successes += 1;
       }
       t.strictSame(differences, [], `seed ${seed}`);

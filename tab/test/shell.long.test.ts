@@ -10,11 +10,11 @@ const sh = async (line: string) => (await shell(run, line)).output;
  */
 function startCommand(line: string, edits: ((text: string) => string)[] = []) {
   const interrupt = new AbortController();
-  const pieces: string[] = [];
-  const write = (text: string) => void pieces.push(text);
+  const outputChunks: string[] = [];
+  const write = (text: string) => void outputChunks.push(text);
   const edit = async (_name: string, text: string) => edits.shift()?.(text);
   const exitCode = run.shell.run(line, { stdout: write, stderr: write, signal: interrupt.signal, edit });
-  return { interrupt, output: () => pieces.join(''), waitForExit: () => runUntilSettled(run, exitCode) };
+  return { interrupt, output: () => outputChunks.join(''), waitForExit: () => runUntilSettled(run, exitCode) };
 }
 
 t.test('a Deployment responds through its Service', async (t) => {

@@ -19,7 +19,7 @@ t.test('Buffer gives the same results as in Node.js', async (t) => {
   const resultsOf = (BufferClass: typeof Buffer) =>
     samples.map(([text, bytes, offset]) => {
       const buffer = BufferClass.from(bytes);
-      const room = BufferClass.alloc(16);
+      const scratchBuffer = BufferClass.alloc(16);
       const target = new Uint8Array(12);
       return [
         BufferClass.byteLength(text),
@@ -28,7 +28,7 @@ t.test('Buffer gives the same results as in Node.js', async (t) => {
         buffer.toString('base64url'),
         BufferClass.from(buffer.toString('base64url'), 'base64url').equals(bytes),
         buffer.indexOf(bytes.subarray(offset, offset + 2)) > 0,
-        [room.write(text, offset), room.toString('hex')],
+        [scratchBuffer.write(text, offset), scratchBuffer.toString('hex')],
         [buffer.copy(target, offset), target.join()],
       ];
     });
@@ -57,7 +57,7 @@ t.test('compressed data has the formats of Node.js', async (t) => {
 t.test('RE2 accepts every pattern that passes the quick validity check', async (t) => {
   const parts = ['', ...'a^$.|+*?()', '\\.', '[+-]', '[9-0]', '[a-c-e]', '(?='];
   const appendEachPart = (patterns: string[]) => patterns.flatMap((start) => parts.map((part) => start + part));
-  const plain = appendEachPart(appendEachPart(parts)).filter(isPlainlyValid);
-  t.ok(plain.length > 500);
-  t.doesNotThrow(() => plain.map((pattern) => compilePattern(pattern)));
+  const simplePatterns = appendEachPart(appendEachPart(parts)).filter(isPlainlyValid);
+  t.ok(simplePatterns.length > 500);
+  t.doesNotThrow(() => simplePatterns.map((pattern) => compilePattern(pattern)));
 });

@@ -52,7 +52,7 @@ export async function runUntilSettled<T>(run: Run, work: Promise<T>): Promise<T>
 }
 
 /** Applies a request, a call or a stream, and returns the texts of its response. */
-export async function perform(run: Run, input: Input): Promise<string[]> {
+export async function sendInput(run: Run, input: Input): Promise<string[]> {
   const texts: string[] = [];
   let status = 200;
   let hasEnded = false;
@@ -67,7 +67,7 @@ export async function perform(run: Run, input: Input): Promise<string[]> {
 }
 
 export async function callComponent<T>(run: Run, component: string, method: string, head: object = {}): Promise<T> {
-  return JSON.parse((await perform(run, { type: 'call', component, method, head })).join('')).answer;
+  return JSON.parse((await sendInput(run, { type: 'call', component, method, head })).join('')).answer;
 }
 
 /** Runs a shell command until it exits. `output` combines stdout and stderr. */

@@ -21,7 +21,7 @@ export class FakeDashboard {
   readonly inputLabels: string[] = [];
   elapsedMs = 0;
   output = '';
-  readonly #replies: Reply[][] = [];
+  readonly #repliesById: Reply[][] = [];
 
   constructor(site: Site, initialState: InitialState) {
     this.server = new DashboardServer(site, initialState, (message) => this.#receive(message));
@@ -39,7 +39,7 @@ export class FakeDashboard {
     ...args: Parameters<WorkerCalls[Name]>
   ): Promise<Awaited<ReturnType<WorkerCalls[Name]>>> {
     const replies: Reply[] = [];
-    this.server.receive({ type: 'call', id: this.#replies.push(replies) - 1, name, args });
+    this.server.receive({ type: 'call', id: this.#repliesById.push(replies) - 1, name, args });
     await eventually(() => replies.length > 0);
     const { value, error } = propertiesOf(replies[0]);
     if (error !== undefined) throw new Error(String(error));
@@ -53,7 +53,7 @@ export class FakeDashboard {
       body === undefined
         ? { method: 'GET', url, headers }
         : { method: 'POST', url, headers, body: JSON.stringify(body) };
-    this.server.receive({ type: 'request', id: this.#replies.push(replies) - 1, request });
+    this.server.receive({ type: 'request', id: this.#repliesById.push(replies) - 1, request });
     await eventually(() => replies.at(-1)?.type === 'end');
     return { status: replies.find((reply) => reply.type === 'head')?.status, text: textOf(replies) };
   }
@@ -61,14 +61,14 @@ export class FakeDashboard {
   /** Opens a socket. The returned function gives all text received so far. */
   socket(url: string, head?: object): () => string {
     const replies: Reply[] = [];
-    const id = this.#replies.push(replies) - 1;
+    const id = this.#repliesById.push(replies) - 1;
     this.server.receive({ type: 'socket', id, url });
     if (head !== undefined) this.server.receive({ type: 'send', id, text: JSON.stringify(head) });
     return () => textOf(replies);
   }
 
   #receive(message: FromWorker): void {
-    if (message.type === 'reply') this.#replies[message.id]?.push(message.reply);
+    if (message.type === 'reply') this.#repliesById[message.id]?.push(message.reply);
     else if (message.type === 'phase') this.phases.push(message.phase);
     else if (message.type === 'time') this.elapsedMs = message.time.elapsedMs;
     else if (message.type === 'input') this.inputLabels.push(message.mark.label);

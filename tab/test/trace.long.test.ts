@@ -11,8 +11,8 @@ const sh = async (line: string) => (await shell(run, line)).output;
 /** Returns the output of `kubelab trace FLAGS` while `work` runs. */
 async function traced(flags: string, work: () => Promise<unknown>): Promise<string> {
   const interrupt = new AbortController();
-  const pieces: string[] = [];
-  const stdout = (text: string) => void pieces.push(text);
+  const outputChunks: string[] = [];
+  const stdout = (text: string) => void outputChunks.push(text);
   const traceExit = run.shell.run(`kubelab trace ${flags}`, {
     stdout,
     stderr: () => {},
@@ -24,7 +24,7 @@ async function traced(flags: string, work: () => Promise<unknown>): Promise<stri
   await advanceTime(run, 2_000);
   interrupt.abort();
   await runUntilSettled(run, traceExit);
-  return pieces.join('');
+  return outputChunks.join('');
 }
 
 const parseMessages = (output: string): OpenedMessage[] =>
@@ -77,7 +77,7 @@ t.test('a write is decoded in API, etcd, Raft and watch messages', async (t) => 
 
 t.test('no traced message reveals a Secret value, in any encoding', async (t) => {
   const secretWord = 'Zebra';
-  const planted = `${secretWord}${secretWord}${secretWord}`;
+  const secretValue = `${secretWord}${secretWord}${secretWord}`;
   const container = {
     name: 'main',
     image: 'busybox',
@@ -93,20 +93,20 @@ t.test('no traced message reveals a Secret value, in any encoding', async (t) =>
   };
   const steps = [
     [
-      `k create secret generic db --from-literal=pin=${planted} --dry-run=client -o yaml | k apply -f -`,
+      `k create secret generic db --from-literal=pin=${secretValue} --dry-run=client -o yaml | k apply -f -`,
       'created',
     ],
-    [`k patch secret db -p '{"stringData":{"pin":"${planted}2"}}'`, 'patched'],
+    [`k patch secret db -p '{"stringData":{"pin":"${secretValue}2"}}'`, 'patched'],
     [
-      `k patch secret db --type=json -p '[{"op":"add","path":"/data/b","value":"${btoa(planted)}"}]'`,
+      `k patch secret db --type=json -p '[{"op":"add","path":"/data/b","value":"${btoa(secretValue)}"}]'`,
       'patched',
     ],
-    [`k patch secret db -p '{"metadata":{"labels":{"a":"${planted}!"}}}'`, planted],
-    ['k get secrets; k get secrets -o yaml', btoa(planted)],
-    [`echo '${JSON.stringify(pod)}' | k apply -f -; sleep 8; k logs user`, planted],
-    ['k get events', planted],
-    [`echo ${planted} | k exec -i user -- sh -c 'cat; echo ${planted}'`, planted],
-    [`k set env deploy/web PIN=${planted}`, 'updated'],
+    [`k patch secret db -p '{"metadata":{"labels":{"a":"${secretValue}!"}}}'`, secretValue],
+    ['k get secrets; k get secrets -o yaml', btoa(secretValue)],
+    [`echo '${JSON.stringify(pod)}' | k apply -f -; sleep 8; k logs user`, secretValue],
+    ['k get events', secretValue],
+    [`echo ${secretValue} | k exec -i user -- sh -c 'cat; echo ${secretValue}'`, secretValue],
+    [`k set env deploy/web PIN=${secretValue}`, 'updated'],
     ['k delete secret db', 'deleted'],
   ] as const;
   const output = await traced('--bodies --all -o json', async () => {
@@ -114,8 +114,8 @@ t.test('no traced message reveals a Secret value, in any encoding', async (t) =>
   });
   const encodings = [
     secretWord,
-    btoa(planted).slice(0, 4),
-    btoa(btoa(planted)).slice(0, 8),
+    btoa(secretValue).slice(0, 4),
+    btoa(btoa(secretValue)).slice(0, 8),
     Buffer.from(secretWord).toString('hex'),
     Buffer.from(secretWord).join(),
   ];
@@ -148,9 +148,9 @@ t.test('traces are named after their requests, and can be searched', async (t) =
   const { wire, tls, components } = run.cluster.user;
   const clients = createComponentClients(wire, tls, components);
   const searchTraces = async (head: object) => {
-    const pending = clients.client('history-0')?.request('history.traces', { head, payload: noBytes });
+    const response = clients.client('history-0')?.request('history.traces', { head, payload: noBytes });
     const { traces }: TraceList = JSON.parse(
-      new TextDecoder().decode(pending && (await runUntilSettled(run, pending)).payload),
+      new TextDecoder().decode(response && (await runUntilSettled(run, response)).payload),
     );
     return traces.map(
       ({ request }) => `${request?.action} ${request?.object} ${request?.user} ${request?.code}`,

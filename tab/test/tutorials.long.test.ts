@@ -37,9 +37,9 @@ t.test('a shell in a pod keeps its state, survives Ctrl+C, and is replayed exact
     await runInteractive('kubectl run box -it --rm --image=busybox --restart=Never -- sh', typed),
     '> do jq -n $a+1; done\n2\nroot@box:/tmp# sleep 999\n^C\nroot@box:/tmp# echo $? $a\n130 1\nroot@box:/tmp# \npod "box" deleted',
   );
-  const replayed = await startRun();
-  await replayed.replay(run.moment());
-  t.equal(replayed.messages.hash, run.messages.hash);
+  const replayedRun = await startRun();
+  await replayedRun.replay(run.moment());
+  t.equal(replayedRun.messages.hash, run.messages.hash);
 });
 
 t.test("the steps of Kubernetes' basic tutorial work", async (t) => {

@@ -1,4 +1,4 @@
-import { applyCommand, patch } from './outage-cases.js';
+import { applyCommand, patchCommand } from './outage-cases.js';
 
 /**
  * A test case for `kubelab why`. why.long.test.ts runs the `setUp` commands and then the `change` commands,
@@ -43,7 +43,7 @@ const applyDeployment = (name: string, container: object = {}) =>
 const httpPort = { name: 'http', port: 80, targetPort: 'http' };
 const applyService = (name: string, spec: object = {}) =>
   applyCommand('v1', 'Service', name, { spec: { selector: { app: name }, ports: [httpPort], ...spec } });
-const policy = (spec: object) =>
+const applyPolicy = (spec: object) =>
   applyCommand('networking.k8s.io/v1', 'NetworkPolicy', 'rules', {
     spec: { podSelector: { matchLabels: { app: 'web' } }, ...spec },
   });
@@ -75,13 +75,13 @@ const applyJob = (backoffLimit: number, restartPolicy: string) =>
       },
     },
   });
-const allowOnlyClient = policy({
+const allowOnlyClient = applyPolicy({
   ingress: [{ from: [{ podSelector: { matchLabels: { run: 'client' } } }] }],
 });
 const headlessSetUp = [
   applyDeployment('web'),
   applyService('web', { clusterIP: 'None', ports: [] }),
-  policy({ ingress: [{ ports: [{ port: 8_080 }] }] }),
+  applyPolicy({ ingress: [{ ports: [{ port: 8_080 }] }] }),
 ];
 const secret = 'K create secret generic db --from-literal=PW=swordfish';
 const envFrom = [{ secretRef: { name: 'db' } }];
@@ -95,9 +95,9 @@ const twoTiers = [
   applyService('web'),
 ];
 const setExternalName = (externalName: string) =>
-  patch('service web', { type: 'ExternalName', externalName, clusterIP: null, clusterIPs: null });
+  patchCommand('service web', { type: 'ExternalName', externalName, clusterIP: null, clusterIPs: null });
 const setIngressAddress = `K patch ingress web --subresource=status --type=merge -p '{"status":{"loadBalancer":{"ingress":[{"ip":"192.0.2.1"}]}}}'`;
-const quota = (hard: object) => `${applyCommand('v1', 'ResourceQuota', 'small', { spec: { hard } })} && sleep 1`;
+const applyQuota = (hard: object) => `${applyCommand('v1', 'ResourceQuota', 'small', { spec: { hard } })} && sleep 1`;
 const workload = (kind: string, spec: object, podSpec: object = {}) =>
   applyCommand(kind === 'Job' ? 'batch/v1' : 'apps/v1', kind, 'web', {
     spec: {
@@ -138,20 +138,20 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
   },
   'egress-without-dns': {
     setUp: twoTiers,
-    change: [policy({ policyTypes: ['Egress'], egress: [{ to: [{ podSelector: {} }] }] })],
+    change: [applyPolicy({ policyTypes: ['Egress'], egress: [{ to: [{ podSelector: {} }] }] })],
     shows: /denied DNS queries.*created NetworkPolicy/s,
     incident: /denied DNS queries/,
   },
   'client-without-dns': {
     setUp: [...server, runClient()],
-    change: [policy({ podSelector: {}, policyTypes: ['Egress'], egress: [{ to: [{ podSelector: {} }] }] })],
+    change: [applyPolicy({ podSelector: {}, policyTypes: ['Egress'], egress: [{ to: [{ podSelector: {} }] }] })],
     whyArgs: 'client --to service/web:80',
     shows: /cannot connect.*cannot be resolved, because .*denied DNS queries/s,
   },
   'endless-init': {
     setUp: [...server, runClient()],
     change: [
-      patch('deployment web', {
+      patchCommand('deployment web', {
         template: { spec: { initContainers: [{ name: 'wait', ...scriptContainer('sleep 3600') }] } },
       }),
     ],
@@ -162,7 +162,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
   'slow-rollout': {
     setUp: [...server, runClient()],
     change: [
-      patch('deployment web', {
+      patchCommand('deployment web', {
         strategy: { type: 'RollingUpdate' },
         template: { spec: { containers: [{ name: 'main', startupProbe: failingStartupProbe }] } },
       }),
@@ -307,13 +307,13 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     isHealthy: true,
   },
   'job-quota': {
-    setUp: [quota({ pods: '1' }), workload('Job', { parallelism: 2 }, { restartPolicy: 'Never' })],
+    setUp: [applyQuota({ pods: '1' }), workload('Job', { parallelism: 2 }, { restartPolicy: 'Never' })],
     whyArgs: 'job/web',
     shows: /fewer pods than its parallelism.*exceeded quota: small/s,
   },
   'job-within-quota': {
     setUp: [
-      quota({ pods: '1' }),
+      applyQuota({ pods: '1' }),
       workload('Job', { parallelism: 2, completions: 1 }, { restartPolicy: 'Never' }),
     ],
     whyArgs: 'job/web',
@@ -321,18 +321,18 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     isHealthy: true,
   },
   'statefulset-quota': {
-    setUp: [quota({ pods: '1' }), workload('StatefulSet', { replicas: 2 })],
+    setUp: [applyQuota({ pods: '1' }), workload('StatefulSet', { replicas: 2 })],
     whyArgs: 'sts/web',
     shows: /exceeded quota: small/,
   },
   'replicaset-quota': {
-    setUp: [quota({ 'count/replicasets.apps': '0' }), applyDeployment('web')],
+    setUp: [applyQuota({ 'count/replicasets.apps': '0' }), applyDeployment('web')],
     whyArgs: 'deployment/web',
     shows: /cannot create its ReplicaSet.*exceeded quota: small/,
   },
   'volume-quota': {
     setUp: [
-      quota({ persistentvolumeclaims: '0' }),
+      applyQuota({ persistentvolumeclaims: '0' }),
       workload(
         'Deployment',
         {},
@@ -366,14 +366,14 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
   },
   'failed-pod': {
     setUp: ['K run web --image=nginx --labels=app=web', applyService('web', { ports: [{ port: 80 }] })],
-    change: [patch('pod web', { activeDeadlineSeconds: 1 })],
+    change: [patchCommand('pod web', { activeDeadlineSeconds: 1 })],
     shows: /has failed \(DeadlineExceeded\)/,
     incident: /DeadlineExceeded/,
   },
   'failing-cronjob': {
     setUp: [
       `K create cronjob report --image=busybox --schedule='0 3 1 1 *' --restart=Never -- sh -c 'sleep 28; exit 2'`,
-      patch('cronjob report', { jobTemplate: { spec: { backoffLimit: 0 } } }),
+      patchCommand('cronjob report', { jobTemplate: { spec: { backoffLimit: 0 } } }),
       'K create job first --from=cronjob/report',
     ],
     change: ['K create job second --from=cronjob/report'],
@@ -382,7 +382,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
   },
   'ingress-port': {
     setUp: [...server, applyIngress('other'), setIngressAddress],
-    change: [patch('ingress web', { defaultBackend: { service: { port: { number: 81 } } } })],
+    change: [patchCommand('ingress web', { defaultBackend: { service: { port: { number: 81 } } } })],
     whyArgs: 'ingress/web',
     shows: /has no port 81/,
     incident: /80 -> 81/,

@@ -20,7 +20,7 @@ async function listIncidents(namespace: string): Promise<IncidentSummary[]> {
   return incidents.filter(({ subjects }) => subjects.some((subject) => subject.includes(`/${namespace}/`)));
 }
 
-async function reportsIn(namespace: string): Promise<string> {
+async function readReports(namespace: string): Promise<string> {
   let text = '';
   for (const { id } of await listIncidents(namespace))
     text += await runOrThrow(`kubelab incidents ${id} -o json`);
@@ -45,10 +45,10 @@ t.test('`kubelab why` reports a paused or isolated dependency', async (t) => {
 });
 
 /** Runs `why` in the namespace `chain`, and checks its duration in simulated time. */
-async function whyWithinSecond(t: Test, question: string): Promise<{ code: number; output: string }> {
+async function whyWithinSecond(t: Test, whyArgs: string): Promise<{ code: number; output: string }> {
   const startedAtUs = run.nowUs;
-  const result = await sh(`kubelab why ${question} -n chain`);
-  t.ok(run.nowUs - startedAtUs < 1e6, `why ${question} takes ${Math.round((run.nowUs - startedAtUs) / 1e3)} ms`);
+  const result = await sh(`kubelab why ${whyArgs} -n chain`);
+  t.ok(run.nowUs - startedAtUs < 1e6, `why ${whyArgs} takes ${Math.round((run.nowUs - startedAtUs) / 1e3)} ms`);
   return result;
 }
 
@@ -74,15 +74,15 @@ t.test(
       ['pause', 'resume', 'apiserver', /no apiserver responds.*from history-0, as of .* ago/s],
     ] as const) {
       await runOrThrow(`kubelab ${action} ${targets}; sleep 15`);
-      for (const [question, code, output] of [
+      for (const [whyArgs, code, output] of [
         ['service/web', 1, /unknown state \(last known: it has 1 ready endpoint/],
         ['deployment/web -o json', 1, /"works": false.*"ageMs": [12]\d{4}\b.*"state": "doubtful"/s],
         ['client --to service/web:80', 1, /It is unknown whether/],
         ['client', 0, /was scheduled to.*unknown state/s],
         ['-f db.yaml', 1, /would be scheduled to \S+ \(last known state/],
       ] as const) {
-        const result = await whyWithinSecond(t, question);
-        t.match(result, { code, output }, `${action} ${targets}: ${question}`);
+        const result = await whyWithinSecond(t, whyArgs);
+        t.match(result, { code, output }, `${action} ${targets}: ${whyArgs}`);
         t.match(result.output, header);
       }
       await runOrThrow(`kubelab ${undo} ${targets}; sleep 20`);
@@ -104,11 +104,11 @@ t.test('`kubelab why` names the cause, and healthy setups raise no alarm', async
     t.match(output, shows, name);
     t.equal(code, isHealthy ? 0 : 1, `${name}: exit code`);
     if (forbiddenOutput) t.notMatch(output, forbiddenOutput, `${name}: no misleading diagnosis`);
-    if (incident) t.match(await reportsIn(name), incident, `${name}: incident`);
+    if (incident) t.match(await readReports(name), incident, `${name}: incident`);
     if (isHealthy) t.strictSame(await listIncidents(name), [], `${name}: no incident`);
   }
   t.notMatch(
-    await reportsIn('service-link'),
+    await readReports('service-link'),
     /bad address|To undo/,
     'an incident has no log line, and no unfounded advice',
   );
@@ -125,7 +125,7 @@ async function testRecoveryNeedsTraffic(t: Test): Promise<void> {
   t.match(await sh('kubelab why service/web -n refusing'), { code: 1, output: /last observed connection/ });
   await runOrThrow('K set env deployment/web PORT-; sleep 10', 'refusing');
   t.strictSame(await incidentStates(), ['ongoing']);
-  t.match(await reportsIn('refusing'), 'cannot confirm');
+  t.match(await readReports('refusing'), 'cannot confirm');
   await runOrThrow('K run once --image=busybox --restart=Never -- wget -qO- web; sleep 8', 'refusing');
   t.strictSame(await incidentStates(), ['resolved']);
 }
@@ -134,7 +134,7 @@ if (process.env.KUBELAB_BRIEF !== '1') t.test('a lack of traffic does not count 
 
 t.test('`kubelab why` reports faults and failed components', async (t) => {
   await runOrThrow(`${server.join(' && ')} && K run client --image=busybox -- sleep 3600 && sleep 3`);
-  for (const [fault, question, expected] of [
+  for (const [fault, whyArgs, expected] of [
     ["pod-partition app=web '*'", 'client --to service/web:80', /cannot connect.*blocked by fault f\d/s],
     ["pod-partition app=web '*'", 'deployment/web', /because Fault f\d is active: partition/],
     ['pause app=web', 'service/web', /does not respond.*because Fault f\d is active/s],
@@ -142,9 +142,9 @@ t.test('`kubelab why` reports faults and failed components', async (t) => {
     ['dns dns --answer none --names web', 'client --to service/web:80', /cannot connect.*Fault f\d/s],
   ] as const) {
     await runOrThrow(`kubelab chaos inject ${fault}`);
-    t.match(await sh(`kubelab why ${question}`), { code: 1, output: expected }, fault);
+    t.match(await sh(`kubelab why ${whyArgs}`), { code: 1, output: expected }, fault);
     await runOrThrow('kubelab chaos heal');
-    t.equal((await sh(`kubelab why ${question}`)).code, 0, 'after healing');
+    t.equal((await sh(`kubelab why ${whyArgs}`)).code, 0, 'after healing');
   }
   await runOrThrow('kubelab stop scheduler; K run pending --image=nginx; sleep 2');
   t.match(await sh('kubelab why pod/pending'), { code: 1, output: /because Component scheduler-0 is down/ });

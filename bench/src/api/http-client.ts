@@ -14,7 +14,7 @@ export interface HttpResult {
 
 interface ResponseHandler {
   /** If set, receives each body chunk as it arrives. Otherwise the body is buffered. */
-  readonly piece: ((piece: Buffer) => void) | undefined;
+  readonly onChunk: ((chunk: Buffer) => void) | undefined;
   /** Called when the response headers have arrived. */
   onHeaders(): void;
   onEnd(response: HttpResult): void;
@@ -48,7 +48,7 @@ export class HttpClient {
     const response = await new Promise<HttpResult>((resolve, reject) => {
       const request = `${method} ${path} HTTP/1.1\r\nhost: 127.0.0.1\r\n${headers}${lengthHeader}\r\n${body}`;
       connection.send(request, {
-        piece: undefined,
+        onChunk: undefined,
         onHeaders: () => undefined,
         onEnd: resolve,
         onError: reject,
@@ -62,11 +62,11 @@ export class HttpClient {
    * Streams the chunks of a watch response to the callback. Resolves when the headers arrive, with a function
    * that closes the watch.
    */
-  async watch(path: string, piece: (piece: Buffer) => void, onClose = () => {}): Promise<() => void> {
+  async watch(path: string, onChunk: (chunk: Buffer) => void, onClose = () => {}): Promise<() => void> {
     const connection = await this.#connect();
     await new Promise<void>((resolve, reject) => {
       const request = `GET ${path} HTTP/1.1\r\nhost: 127.0.0.1\r\n\r\n`;
-      connection.send(request, { piece, onHeaders: resolve, onEnd: onClose, onError: reject });
+      connection.send(request, { onChunk, onHeaders: resolve, onEnd: onClose, onError: reject });
     });
     return () => connection.close();
   }
@@ -77,9 +77,9 @@ export class HttpClient {
 
   #connect(): Promise<Connection> {
     return new Promise((resolve, reject) => {
-      const resumed = this.#session === undefined ? {} : { session: this.#session };
+      const sessionOption = this.#session === undefined ? {} : { session: this.#session };
       const socket = connect(
-        { host: '127.0.0.1', port: this.#port, secureContext: this.#tls, ...resumed },
+        { host: '127.0.0.1', port: this.#port, secureContext: this.#tls, ...sessionOption },
         () => {
           const connection = new Connection(socket);
           this.#connections.add(connection);
@@ -184,9 +184,9 @@ class Connection {
     return end;
   }
 
-  #addBodyChunk(piece: Buffer): void {
-    if (this.#handler?.piece !== undefined) this.#handler.piece(piece);
-    else this.#bodyChunks.push(piece);
+  #addBodyChunk(chunk: Buffer): void {
+    if (this.#handler?.onChunk !== undefined) this.#handler.onChunk(chunk);
+    else this.#bodyChunks.push(chunk);
   }
 
   #finishResponse(): void {

@@ -22,7 +22,7 @@ export interface ApiBenchOptions {
   readonly kubeApiserver: string | undefined;
 }
 
-interface Result extends ApiMeasurement {
+interface RowResult extends ApiMeasurement {
   readonly name: string;
   /** The longest time that `GET /livez` took while the row ran: the delay for other clients. */
   readonly othersWaitedMs: number;
@@ -55,7 +55,7 @@ export async function benchApi(options: ApiBenchOptions): Promise<void> {
   try {
     const started = await cluster.start();
     process.stderr.write(`${formatStartupTimes(started)}\n`);
-    const results: Result[] = [];
+    const results: RowResult[] = [];
     const matchesFilter = ({ name }: ApiRow) => options.only === undefined || name.includes(options.only);
     // The first two rows create namespaces and pods, which the other rows read.
     const needsPods = apiRows.some((row) => matchesFilter(row) && row.name.includes('pod'));
@@ -74,12 +74,12 @@ export async function benchApi(options: ApiBenchOptions): Promise<void> {
   }
 }
 
-async function measureRow(row: ApiRow, cluster: ApiCluster, seconds: number): Promise<Result> {
+async function measureRow(row: ApiRow, cluster: ApiCluster, seconds: number): Promise<RowResult> {
   // Resets the apiserver's maximum event loop delay.
   await cluster.vitals();
   let isFinished = false;
   let othersWaitedMs = 0;
-  const pings = (async () => {
+  const pingLoop = (async () => {
     while (!isFinished) {
       const startedMs = performance.now();
       await cluster.call('GET', '/livez');
@@ -91,7 +91,7 @@ async function measureRow(row: ApiRow, cluster: ApiCluster, seconds: number): Pr
   const measurement = await row.measure(cluster, seconds);
   const cpuAfter = readCpuTimes(cluster);
   isFinished = true;
-  await pings;
+  await pingLoop;
   const { lagMs, residentMiB } = await cluster.vitals();
   const usPerOperation = (process: keyof CpuMetrics) =>
     ((cpuAfter[process] - cpuBefore[process]) * 1_000) / measurement.count;
@@ -111,7 +111,7 @@ function readCpuTimes({ pids: [store = 0, apiserver = 0] }: ApiCluster): CpuMetr
   };
 }
 
-function formatResult(result: Result): string {
+function formatResult(result: RowResult): string {
   const { name, perSecond, p50Ms, p99Ms, othersWaitedMs, eventLoopLagMs, residentMiB, note } = result;
   const rate = perSecond >= 10 ? Math.round(perSecond).toLocaleString('en-US') : perSecond.toFixed(2);
   const lag = eventLoopLagMs === undefined ? '?' : eventLoopLagMs.toFixed(0);
@@ -139,7 +139,7 @@ export function describeServers({ kubeApiserver }: Pick<ApiBenchOptions, 'kubeAp
   return `kube-apiserver ${version(kubeApiserver)}, one member of etcd ${version('etcd')}`;
 }
 
-function printReport(options: ApiBenchOptions, started: StartupTimes, results: readonly Result[]): void {
+function printReport(options: ApiBenchOptions, started: StartupTimes, results: readonly RowResult[]): void {
   const runInfo = { ...describeMachine(options.root), servers: describeServers(options), seconds: options.seconds };
   if (options.json) {
     process.stdout.write(`${JSON.stringify({ name: 'api', ...runInfo, ...started, results }, undefined, 2)}\n`);

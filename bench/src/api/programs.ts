@@ -38,7 +38,7 @@ export function kubelabPrograms(options: {
   readonly args?: readonly string[];
 }): Programs {
   const { root, directory, main, args = [] } = options;
-  const pki = (file: string) => join(directory, 'pki', file);
+  const pkiPath = (file: string) => join(directory, 'pki', file);
   const buildComponent = (
     kind: 'etcd-raft' | 'apiserver' | ControllerKind,
     entryFile: string,
@@ -52,9 +52,9 @@ export function kubelabPrograms(options: {
       entryFile,
       ...flagArgs({
         '--name': `${kind}-0`,
-        '--ca-file': pki('ca.crt'),
-        '--cert-file': pki(`${kind}-0.crt`),
-        '--key-file': pki(`${kind}-0.key`),
+        '--ca-file': pkiPath('ca.crt'),
+        '--cert-file': pkiPath(`${kind}-0.crt`),
+        '--key-file': pkiPath(`${kind}-0.key`),
       }),
       ...flags,
     ],
@@ -99,7 +99,7 @@ export function kubernetesPrograms(options: {
   readonly directory: string;
   readonly kubeApiserver: string;
 }): Programs {
-  const pki = (file: string) => join(options.directory, 'pki', file);
+  const pkiPath = (file: string) => join(options.directory, 'pki', file);
   const clientUrl = `https://${loopbackAddress(storePort)}`;
   const peerUrl = `http://${loopbackAddress(sparePort)}`;
   const storeArgs = [
@@ -110,13 +110,13 @@ export function kubernetesPrograms(options: {
       '--advertise-client-urls': clientUrl,
       '--listen-peer-urls': peerUrl,
       '--initial-advertise-peer-urls': peerUrl,
-      '--cert-file': pki('etcd-raft-0.crt'),
-      '--key-file': pki('etcd-raft-0.key'),
-      '--trusted-ca-file': pki('ca.crt'),
+      '--cert-file': pkiPath('etcd-raft-0.crt'),
+      '--key-file': pkiPath('etcd-raft-0.key'),
+      '--trusted-ca-file': pkiPath('ca.crt'),
     }),
     '--client-cert-auth',
   ];
-  const [certificate, key] = [pki('apiserver-0.crt'), pki('apiserver-0.key')];
+  const [certificate, key] = [pkiPath('apiserver-0.crt'), pkiPath('apiserver-0.key')];
   const apiserverArgs = flagArgs({
     '--bind-address': '127.0.0.1',
     '--secure-port': String(httpsPort),
@@ -125,13 +125,13 @@ export function kubernetesPrograms(options: {
     '--endpoint-reconciler-type': 'none',
     '--tls-cert-file': certificate,
     '--tls-private-key-file': key,
-    '--client-ca-file': pki('ca.crt'),
+    '--client-ca-file': pkiPath('ca.crt'),
     '--etcd-servers': clientUrl,
-    '--etcd-cafile': pki('ca.crt'),
+    '--etcd-cafile': pkiPath('ca.crt'),
     '--etcd-certfile': certificate,
     '--etcd-keyfile': key,
-    '--service-account-key-file': pki('sa.pub'),
-    '--service-account-signing-key-file': pki('sa.key'),
+    '--service-account-key-file': pkiPath('sa.pub'),
+    '--service-account-signing-key-file': pkiPath('sa.key'),
     '--service-account-issuer': 'https://kubernetes.default.svc.cluster.local',
     '--service-cluster-ip-range': '10.96.0.0/16',
     '--authorization-mode': 'Node,RBAC',
@@ -140,7 +140,7 @@ export function kubernetesPrograms(options: {
   const buildController = (kind: ControllerKind, extraFlags: readonly string[] = []): Program => ({
     command: join(dirname(options.kubeApiserver), `kube-${kind}`),
     args: [
-      `--kubeconfig=${pki(`${kind}.conf`)}`,
+      `--kubeconfig=${pkiPath(`${kind}.conf`)}`,
       '--secure-port=0',
       '--kube-api-qps=10000',
       '--kube-api-burst=10000',
@@ -151,7 +151,7 @@ export function kubernetesPrograms(options: {
   return {
     'controller-manager': buildController('controller-manager', [
       '--use-service-account-credentials',
-      `--service-account-private-key-file=${pki('sa.key')}`,
+      `--service-account-private-key-file=${pkiPath('sa.key')}`,
       `--node-monitor-grace-period=${nodeGraceMs}ms`,
       `--flex-volume-plugin-dir=${join(options.directory, 'volume-plugins')}`,
     ]),

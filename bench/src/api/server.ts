@@ -50,8 +50,8 @@ export class ApiCluster {
   static async create(options: ApiClusterOptions): Promise<ApiCluster> {
     const world = createRealWorld({ host: 'bench' });
     const hosts = ['localhost', '127.0.0.1'];
-    const pki = join(options.directory, 'pki');
-    await ensurePki(world, pki, [
+    const pkiDirectory = join(options.directory, 'pki');
+    await ensurePki(world, pkiDirectory, [
       { name: 'etcd-raft-0', commonName: 'etcd-raft-0', organizations: [groups.etcdMembers], hosts },
       { name: 'apiserver-0', commonName: 'apiserver-0', organizations: ['kubelab:apiservers'], hosts },
       { name: 'driver', commonName: 'bench', organizations: ['system:masters'], hosts },
@@ -62,11 +62,11 @@ export class ApiCluster {
         hosts,
       })),
     ]);
-    const readPkiFile = (name: string) => readFileSync(join(pki, name), 'utf8');
+    const readPkiFile = (name: string) => readFileSync(join(pkiDirectory, name), 'utf8');
     for (const kind of controllerKinds) {
       const pems = { caPem: readPkiFile('ca.crt'), certPem: readPkiFile(`${kind}-0.crt`), keyPem: readPkiFile(`${kind}-0.key`) };
       const contextFields = { server: `https://127.0.0.1:${httpsPort}`, clusterName: 'bench', userName: kind };
-      writeFileSync(join(pki, `${kind}.conf`), kubeconfig({ ...pems, ...contextFields }));
+      writeFileSync(join(pkiDirectory, `${kind}.conf`), kubeconfig({ ...pems, ...contextFields }));
     }
     const tls = { ca: readPkiFile('ca.crt'), cert: readPkiFile('driver.crt'), key: readPkiFile('driver.key') };
     return new ApiCluster(options, tls);
@@ -112,9 +112,9 @@ export class ApiCluster {
     await this.#untilUp(async () => (await this.call('GET', '/readyz')).code === 200);
   }
 
-  async #untilUp(responds: () => Promise<boolean>): Promise<void> {
+  async #untilUp(probe: () => Promise<boolean>): Promise<void> {
     const startedMs = performance.now();
-    while (!(await responds().catch(() => false))) {
+    while (!(await probe().catch(() => false))) {
       const hasExited = this.#processes.some(({ exitCode }) => exitCode !== null);
       if (hasExited || performance.now() - startedMs > 60_000) throw new Error(`not ready:\n${this.#readLogTails()}`);
       await sleep(20);
@@ -135,7 +135,7 @@ export class ApiCluster {
   }
 
   /** Starts a watch and calls `onEvent` for each event. Resolves when the response starts. */
-  watch(path: string, onEvent: (piece: Buffer) => void, onClose?: () => void): Promise<() => void> {
+  watch(path: string, onEvent: (chunk: Buffer) => void, onClose?: () => void): Promise<() => void> {
     return this.#client.watch(path, onEvent, onClose);
   }
 
@@ -145,12 +145,12 @@ export class ApiCluster {
    */
   async kubectl(...args: readonly string[]): Promise<void> {
     const { directory } = this.#options;
-    const pki = (file: string) => join(directory, 'pki', file);
+    const pkiPath = (file: string) => join(directory, 'pki', file);
     const flags = flagArgs({
       '--server': `https://127.0.0.1:${httpsPort}`,
-      '--certificate-authority': pki('ca.crt'),
-      '--client-certificate': pki('driver.crt'),
-      '--client-key': pki('driver.key'),
+      '--certificate-authority': pkiPath('ca.crt'),
+      '--client-certificate': pkiPath('driver.crt'),
+      '--client-key': pkiPath('driver.key'),
       '--cache-dir': join(directory, 'kubectl'),
     });
     await promisify(execFile)('kubectl', [...flags, ...args]);
@@ -179,8 +179,8 @@ export class ApiCluster {
     const lagSeconds = /nodejs_eventloop_lag_seconds\{quantile="1"\} (\S+)/.exec(body.toString())?.[1];
     const apiserver = this.#processes[1];
     const status = readFileSync(`/proc/${apiserver?.pid}/status`, 'utf8');
-    const resident = Number(/VmRSS:\s+(\d+)/.exec(status)?.[1] ?? 0);
-    return { lagMs: lagSeconds === undefined ? undefined : Number(lagSeconds) * 1000, residentMiB: resident / 1024 };
+    const residentKiB = Number(/VmRSS:\s+(\d+)/.exec(status)?.[1] ?? 0);
+    return { lagMs: lagSeconds === undefined ? undefined : Number(lagSeconds) * 1000, residentMiB: residentKiB / 1024 };
   }
 
   /** User and system time of the apiserver. Linux counts it in hundredths of a second. */

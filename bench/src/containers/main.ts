@@ -53,10 +53,10 @@ async function measureIdleCpu(project: BenchProject): Promise<{
   const startedMs = performance.now();
   await sleep(idleMs);
   const cpuAfter = readDockerCpuSeconds(containerIds);
-  const percent = (seconds: number) => (100_000 * seconds) / (performance.now() - startedMs);
+  const toCpuPercent = (seconds: number) => (100_000 * seconds) / (performance.now() - startedMs);
   return {
-    containersPercent: percent(cpuAfter.containers - cpuBefore.containers),
-    enginePercent: percent(cpuAfter.engine - cpuBefore.engine),
+    containersPercent: toCpuPercent(cpuAfter.containers - cpuBefore.containers),
+    enginePercent: toCpuPercent(cpuAfter.engine - cpuBefore.engine),
   };
 }
 
@@ -78,7 +78,7 @@ function printReport(json: boolean, metrics: Metrics): void {
     return;
   }
   const formatSeconds = (value: number) => `${value.toFixed(0)} s`;
-  const percent = (value: number) => `${value.toFixed(1)} %`;
+  const formatPercent = (value: number) => `${value.toFixed(1)} %`;
   const formatRounds = (values: readonly number[]) => values.map((value) => `${value.toFixed(1)} s`).join(', ');
   const { processSeconds, composeSeconds } = metrics;
   const rows: readonly (readonly [string, string])[] = [
@@ -87,8 +87,8 @@ function printReport(json: boolean, metrics: Metrics): void {
     ['kubelab up, a new cluster of processes', formatRounds(processSeconds)],
     ['docker compose up, a new cluster with a built image', formatRounds(composeSeconds)],
     ['ratio of the medians', (median(composeSeconds) / median(processSeconds)).toFixed(1)],
-    ['idle, of one CPU: what runs in the containers', percent(metrics.containersPercent)],
-    ['idle, of one CPU: the engine and its health checks', percent(metrics.enginePercent)],
+    ['idle, of one CPU: what runs in the containers', formatPercent(metrics.containersPercent)],
+    ['idle, of one CPU: the engine and its health checks', formatPercent(metrics.enginePercent)],
   ];
   const width = Math.max(...rows.map(([name]) => name.length));
   const lines = rows.map(([name, value]) => `${name.padEnd(width)}  ${value}`);

@@ -5,7 +5,7 @@ const ticksPerSecond = 100;
 
 interface ProcessEntry {
   readonly pid: number;
-  readonly parent: number;
+  readonly parentPid: number;
   readonly command: string;
   /**
    * Includes the CPU time of exited children, because health check processes exit too quickly to be sampled.
@@ -14,7 +14,7 @@ interface ProcessEntry {
 }
 
 /** All processes of this machine, read from /proc (Linux). */
-export function processes(): ReadonlyMap<number, ProcessEntry> {
+export function listProcesses(): ReadonlyMap<number, ProcessEntry> {
   const processesByPid = new Map<number, ProcessEntry>();
   for (const name of readdirSync('/proc')) {
     if (!/^\d+$/.test(name)) continue;
@@ -32,7 +32,7 @@ function readEntry(pid: number): ProcessEntry | undefined {
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
     const ticks = fields.slice(11, 15).reduce((sum, field) => sum + Number(field), 0);
     const command = readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ').trim();
-    return { pid, parent: Number(fields[1]), command, cpuSeconds: ticks / ticksPerSecond };
+    return { pid, parentPid: Number(fields[1]), command, cpuSeconds: ticks / ticksPerSecond };
   } catch {
     return undefined; // The process has exited.
   }
@@ -47,7 +47,7 @@ export interface DockerCpuSeconds {
 
 /** CPU seconds that these containers have used so far, and those of the Docker engine that runs them. */
 export function readDockerCpuSeconds(containerIds: readonly string[]): DockerCpuSeconds {
-  const processesByPid = processes();
+  const processesByPid = listProcesses();
   const shims = new Set<number>();
   let engine = 0;
   for (const { pid, command, cpuSeconds } of processesByPid.values()) {
@@ -56,7 +56,7 @@ export function readDockerCpuSeconds(containerIds: readonly string[]): DockerCpu
     if (isShim || /^\S*(dockerd|containerd|docker-proxy)( |$)/.test(command)) engine += cpuSeconds;
   }
   const descendsFromShim = (entry: ProcessEntry | undefined): boolean =>
-    entry !== undefined && (shims.has(entry.parent) || descendsFromShim(processesByPid.get(entry.parent)));
+    entry !== undefined && (shims.has(entry.parentPid) || descendsFromShim(processesByPid.get(entry.parentPid)));
   const containers = [...processesByPid.values()]
     .filter((entry) => !shims.has(entry.pid) && descendsFromShim(entry))
     .reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0);

@@ -34,7 +34,7 @@ export async function benchFairness(options: FairnessOptions): Promise<void> {
   process.once('SIGINT', () => void cluster.stop().finally(() => process.exit(130)));
   try {
     await cluster.start();
-    await prepare(cluster);
+    await createFixtures(cluster);
     const results = [await measureLatency(cluster, 'alone', 0, options.seconds)];
     results.push(await measureLatency(cluster, 'with priority and fairness', parallelLists, options.seconds));
     await exemptUsers(cluster);
@@ -51,12 +51,12 @@ async function createObject(cluster: ApiCluster, path: string, body: object): Pr
   if (code !== 201) throw new Error(response.toString());
 }
 
-async function prepare(cluster: ApiCluster): Promise<void> {
-  const rbac = 'rbac.authorization.k8s.io';
-  await createObject(cluster, `/apis/${rbac}/v1/clusterrolebindings`, {
+async function createFixtures(cluster: ApiCluster): Promise<void> {
+  const rbacGroup = 'rbac.authorization.k8s.io';
+  await createObject(cluster, `/apis/${rbacGroup}/v1/clusterrolebindings`, {
     metadata: { name: 'bench' },
-    subjects: ['busy', 'quiet'].map((name) => ({ kind: 'User', apiGroup: rbac, name })),
-    roleRef: { apiGroup: rbac, kind: 'ClusterRole', name: 'cluster-admin' },
+    subjects: ['busy', 'quiet'].map((name) => ({ kind: 'User', apiGroup: rbacGroup, name })),
+    roleRef: { apiGroup: rbacGroup, kind: 'ClusterRole', name: 'cluster-admin' },
   });
   const data = { text: 'x'.repeat(1_000) };
   for (let batchStart = 0; batchStart < objectCount; batchStart += 50)
@@ -90,7 +90,7 @@ async function exemptUsers(cluster: ApiCluster): Promise<void> {
 async function measureLatency(
   cluster: ApiCluster,
   name: string,
-  parallel: number,
+  concurrentLists: number,
   seconds: number,
 ): Promise<Result> {
   let isFinished = false;
@@ -101,7 +101,7 @@ async function measureLatency(
       if (code === 200) listCount += 1;
     }
   };
-  const listLoops = Array.from({ length: parallel }, listRepeatedly);
+  const listLoops = Array.from({ length: concurrentLists }, listRepeatedly);
   const getAsQuietUser = async () => {
     const { code } = await cluster.call('GET', `${configMapsPath}/map-1`, undefined, {
       'impersonate-user': 'quiet',
@@ -109,7 +109,7 @@ async function measureLatency(
     if (code !== 200) throw new Error(`a request of the quiet client got ${code}`);
   };
   // All clients connect before the measurement.
-  while (parallel > 0 && listCount === 0) await getAsQuietUser();
+  while (concurrentLists > 0 && listCount === 0) await getAsQuietUser();
   listCount = 0;
   const startedMs = performance.now();
   const latenciesMs: number[] = [];

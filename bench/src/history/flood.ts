@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type Pod, podKind } from '@kubelab/api';
 import { median } from '../median.js';
 import type { BenchCluster } from '../workloads/bench-cluster.js';
-import { processMetrics } from '../workloads/process-metrics.js';
+import { readProcessMetrics } from '../workloads/process-metrics.js';
 import type { HistoryClient } from './history.js';
 
 const linesPerSecond = 5_000;
@@ -36,7 +36,7 @@ const floodProgram = (lineCount: number) => `
     if (next === ${lineCount}) clearInterval(timer);
   }, 10);`;
 
-function podOf(name: string, source: string): Pod {
+function buildPod(name: string, source: string): Pod {
   const containers = [{ name: 'main', image: 'kubelab/node', args: ['-e', source] }];
   const spec = { containers, restartPolicy: 'Never', terminationGracePeriodSeconds: 1 } as const;
   return { apiVersion: 'v1', kind: 'Pod', metadata: { name, namespace: 'default' }, spec };
@@ -52,31 +52,31 @@ export async function measureFlood(
   seconds: number,
 ): Promise<FloodMetrics> {
   const pods = (await cluster.connect()).for<Pod>(podKind);
-  const pids = await Promise.all(
+  const componentPids = await Promise.all(
     ['history-0', 'node-1'].map(async (name) => [name, (await cluster.component(name)).pid] as const),
   );
   const written = Math.round(seconds * linesPerSecond);
   const { position } = await history.queryLogs({ limit: 0 });
-  await pods.create(podOf('quiet', 'setInterval(() => console.log(Date.now()), 330)'));
-  await pods.create(podOf('flood', floodProgram(written)));
+  await pods.create(buildPod('quiet', 'setInterval(() => console.log(Date.now()), 330)'));
+  await pods.create(buildPod('flood', floodProgram(written)));
   const readNewestLine = async () => (await history.queryLogs({ pod: 'flood', limit: 1 })).lines[0]?.text;
   for (let waitedMs = 0; (await readNewestLine()) === undefined; waitedMs += pollMs) {
     if (waitedMs > 4 * silenceMaxMs) throw new Error('no line of the pod was stored');
     await sleep(pollMs);
   }
-  const cpuSecondsBefore = pids.map(([, pid]) => processMetrics(pid).cpuSeconds);
-  const delaysMs = await quietDelaysMs(history, seconds);
+  const cpuSecondsBefore = componentPids.map(([, pid]) => readProcessMetrics(pid).cpuSeconds);
+  const delaysMs = await measureQuietPodDelaysMs(history, seconds);
   const cpuPercent = Object.fromEntries(
-    pids.map(([name, pid], index) => [
+    componentPids.map(([name, pid], index) => [
       name,
-      (100 * (processMetrics(pid).cpuSeconds - (cpuSecondsBefore[index] ?? 0))) / seconds,
+      (100 * (readProcessMetrics(pid).cpuSeconds - (cpuSecondsBefore[index] ?? 0))) / seconds,
     ]),
   );
   const quietDelayMs = { median: median(delaysMs), max: Math.max(...delaysMs) };
   return { written, ...(await countStoredLines(history, position, written)), quietDelayMs, cpuPercent };
 }
 
-async function quietDelaysMs(history: HistoryClient, seconds: number): Promise<number[]> {
+async function measureQuietPodDelaysMs(history: HistoryClient, seconds: number): Promise<number[]> {
   const delaysMs: number[] = [];
   let { position } = await history.queryLogs({ limit: 0 });
   for (const endAtMs = performance.now() + seconds * 1000; performance.now() < endAtMs; await sleep(pollMs)) {

@@ -3,7 +3,7 @@ import type { LogQuery } from '@kubelab/history/logs';
 import { describeMachine } from '../machine.js';
 import { median } from '../median.js';
 import { BenchCluster } from '../workloads/bench-cluster.js';
-import { processMetrics } from '../workloads/process-metrics.js';
+import { readProcessMetrics } from '../workloads/process-metrics.js';
 import { fillLogHistory, msPerLine } from './fill.js';
 import { type FloodMetrics, measureFlood } from './flood.js';
 import { HistoryClient } from './history.js';
@@ -84,13 +84,13 @@ async function measureSearches(
   const found = (await history.queryLogs({ buckets: 1, limit: 0, ...filter })).histogram?.counts[0] ?? 0;
   for (const [name, query] of searches) {
     const durationsMs: number[] = [];
-    const { cpuSeconds } = processMetrics(pid);
+    const { cpuSeconds } = readProcessMetrics(pid);
     for (let round = 0; round < rounds; round++) {
       const startedMs = performance.now();
       await history.queryLogs({ ...filter, ...query });
       durationsMs.push(performance.now() - startedMs);
     }
-    const cpuMs = ((processMetrics(pid).cpuSeconds - cpuSeconds) * 1000) / rounds;
+    const cpuMs = ((readProcessMetrics(pid).cpuSeconds - cpuSeconds) * 1000) / rounds;
     searchTimings.push({ name, ms: median(durationsMs), cpuMs });
   }
   const peakKiB = Number(/^VmHWM:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]);

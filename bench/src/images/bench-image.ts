@@ -46,14 +46,14 @@ export async function withBenchImage<T>(
   const folder = await mkdtemp(join(process.env.TMPDIR || '/var/tmp', 'kubelab-bench-'));
   const registry = await MockRegistry.start();
   try {
-    return await use(await publish(folder, registry, options));
+    return await use(await buildAndPublish(folder, registry, options));
   } finally {
     await registry.close();
     await rm(folder, { recursive: true, force: true });
   }
 }
 
-async function publish(folder: string, registry: MockRegistry, options: ImageOptions): Promise<BenchImage> {
+async function buildAndPublish(folder: string, registry: MockRegistry, options: ImageOptions): Promise<BenchImage> {
   const workDirectory = join(folder, 'work');
   await mkdir(workDirectory);
   const layers = await (options.archive === undefined

@@ -17,9 +17,9 @@ const startMsMax = 600_000;
 /** Preloaded into `kubelab image load`, so that it prints its peak memory when it exits. */
 const statusAtExit = `import { readFileSync } from 'node:fs';
 process.on('exit', () => console.log(readFileSync('/proc/self/status', 'utf8')));`;
-const printStatus = `--import=data:text/javascript,${encodeURIComponent(statusAtExit)}`;
+const printStatusFlag = `--import=data:text/javascript,${encodeURIComponent(statusAtExit)}`;
 
-const peakMiB = (status: string): number => Number(/^VmHWM:\s*(\d+)/m.exec(status)?.[1]) / 1024;
+const parsePeakMiB = (status: string): number => Number(/^VmHWM:\s*(\d+)/m.exec(status)?.[1]) / 1024;
 
 /**
  * For each image source (archive or registry), measures the time from an empty image store to a running pod.
@@ -49,15 +49,15 @@ async function measureSources(
 ): Promise<Metrics> {
   // Runs an unmeasured pod first, because a node's first container also has to start the log writer process.
   await runPod(api, { name: 'warm-up', image: 'kubelab/echo' });
-  const readySince = await readyTransition(api);
+  const readySince = await readNodeReadySince(api);
   const metrics: Metrics = new Map([['peak of the kubelet before, MiB', await readKubeletPeakMiB(dataDirectory)]]);
   for (const source of image.sources) {
     const seconds = await measureSeconds(async () => {
       if (source === 'archive') {
         const output = await runKubelab(checkout, ['--data', dataDirectory, 'image', 'load', image.archive], {
-          NODE_OPTIONS: printStatus,
+          NODE_OPTIONS: printStatusFlag,
         });
-        metrics.set('peak of image load, MiB', peakMiB(output));
+        metrics.set('peak of image load, MiB', parsePeakMiB(output));
       }
       await runPod(api, { name: source, image: image.references[source] });
     });
@@ -65,7 +65,7 @@ async function measureSources(
     // Moves the image store away, so that the next source starts with an empty store.
     await rename(join(dataDirectory, 'images'), join(dataDirectory, `images-${source}`));
   }
-  if ((await readyTransition(api)) !== readySince) throw new Error('the node did not stay Ready');
+  if ((await readNodeReadySince(api)) !== readySince) throw new Error('the node did not stay Ready');
   return metrics.set('peak of the kubelet after, MiB', await readKubeletPeakMiB(dataDirectory));
 }
 
@@ -87,7 +87,7 @@ async function runPod(api: Client, container: Record<'name' | 'image', string>):
   }
 }
 
-async function readyTransition(api: Client): Promise<string> {
+async function readNodeReadySince(api: Client): Promise<string> {
   const { status } = await api.for<Node>(nodeKind).get(undefined, 'node-1');
   const readyCondition = status?.conditions?.find(({ type }) => type === 'Ready');
   if (readyCondition?.status !== 'True' || !readyCondition.lastTransitionTime) throw new Error('the node is not Ready');
@@ -96,5 +96,5 @@ async function readyTransition(api: Client): Promise<string> {
 
 async function readKubeletPeakMiB(dataDirectory: string): Promise<number> {
   const pid = await runCommand('pgrep', ['--oldest', '--full', `kubelet.mjs .*${dataDirectory}/node-1`]);
-  return peakMiB(await readFile(`/proc/${pid.trim()}/status`, 'utf8'));
+  return parsePeakMiB(await readFile(`/proc/${pid.trim()}/status`, 'utf8'));
 }

@@ -12,8 +12,8 @@ export async function watchBoundPods(
   let resourceVersion = '0';
   let partialLine = '';
   let isWatchClosed = false;
-  const onChunk = (piece: Buffer) => {
-    const lines = (partialLine + piece.toString('latin1')).split('\n');
+  const onChunk = (chunk: Buffer) => {
+    const lines = (partialLine + chunk.toString('latin1')).split('\n');
     partialLine = lines.pop() ?? '';
     for (const line of lines) {
       if (line.startsWith('{"type":"ADDED"')) boundCount += 1;

@@ -56,7 +56,7 @@ export async function benchKubernetes(options: Options): Promise<void> {
     '| --- | ---: | ---: | ---: |',
     ...results.map(
       ({ name, unit, kubelab, kubernetes, ratio }) =>
-        `| ${name} | ${rounded(kubelab)}${unit} | ${rounded(kubernetes)}${unit} | ${ratio.toFixed(1)} |`,
+        `| ${name} | ${formatNumber(kubelab)}${unit} | ${formatNumber(kubernetes)}${unit} | ${ratio.toFixed(1)} |`,
     ),
   ];
   process.stdout.write(
@@ -64,7 +64,7 @@ export async function benchKubernetes(options: Options): Promise<void> {
   );
 }
 
-function rounded(value: number): string {
+function formatNumber(value: number): string {
   return value.toLocaleString('en-US', { maximumSignificantDigits: 3 });
 }
 
@@ -84,7 +84,7 @@ async function runSuite(suite: Suite, { root, seconds, kubeApiserver }: Options)
     for await (const measurement of suite(cluster, seconds)) {
       measurements.push(measurement);
       process.stderr.write(
-        `${kubeApiserver === undefined ? 'kubelab' : 'Kubernetes'}: ${measurement.name}: ${rounded(measurement.value)}${measurement.unit}\n`,
+        `${kubeApiserver === undefined ? 'kubelab' : 'Kubernetes'}: ${measurement.name}: ${formatNumber(measurement.value)}${measurement.unit}\n`,
       );
     }
     return measurements;

@@ -1,5 +1,5 @@
 import type { ApiCluster } from '../api/server.js';
-import { processMetrics } from '../workloads/process-metrics.js';
+import { readProcessMetrics } from '../workloads/process-metrics.js';
 
 /** One result of the benchmark that compares kubelab with Kubernetes. */
 export interface Measurement {
@@ -14,6 +14,6 @@ export type Suite = (cluster: ApiCluster, seconds: number) => AsyncGenerator<Mea
 
 /** Adds up proportional set sizes, so that shared pages count once. */
 export function measureMemory(name: string, pids: readonly number[]): Measurement {
-  const bytes = pids.reduce((sum, pid) => sum + processMetrics(pid).proportionalBytes, 0);
+  const bytes = pids.reduce((sum, pid) => sum + readProcessMetrics(pid).proportionalBytes, 0);
   return { name, value: bytes / 2 ** 20, unit: ' MiB' };
 }

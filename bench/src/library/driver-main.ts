@@ -54,18 +54,18 @@ async function measureWarmStarts() {
  * Returns the size of the heap and buffers after a garbage collection. Resident memory would be misleading,
  * because new clusters reuse memory that earlier ones have freed.
  */
-function retainedBytes(): number {
+function measureRetainedBytes(): number {
   globalThis.gc?.();
   const { heapUsed, external } = process.memoryUsage();
   return heapUsed + external;
 }
 
 async function measureConcurrentStarts() {
-  const bytesBefore = retainedBytes();
+  const bytesBefore = measureRetainedBytes();
   const startedMs = performance.now();
   const startedClusters = await Promise.all(Array.from({ length: concurrentClusters }, () => timeToFirstResponse()));
   const sideBySideMs = performance.now() - startedMs;
-  const memoryBytes = (retainedBytes() - bytesBefore) / concurrentClusters;
+  const memoryBytes = (measureRetainedBytes() - bytesBefore) / concurrentClusters;
   const cpuBefore = process.cpuUsage();
   await new Promise((resolve) => setTimeout(resolve, idleMs));
   const { user, system } = process.cpuUsage(cpuBefore);

@@ -11,15 +11,15 @@ const coldRounds = 10;
  * measures warm starts, memory and idle CPU.
  */
 export async function benchLibrary({ root, json }: { root: string; json: boolean }): Promise<void> {
-  const rounds: LibraryMetrics[] = [];
+  const roundResults: LibraryMetrics[] = [];
   for (let round = 1; round <= coldRounds; round += 1)
-    rounds.push(measureLibrary(root, round === coldRounds ? 'all' : 'cold'));
-  const lastRound = rounds.at(-1);
+    roundResults.push(measureLibrary(root, round === coldRounds ? 'all' : 'cold'));
+  const lastRound = roundResults.at(-1);
   if (lastRound === undefined) throw new Error('no round was measured');
   const metrics = {
     ...describeMachine(root),
-    importMs: median(rounds.map(({ importMs }) => importMs)),
-    coldMs: median(rounds.map(({ coldMs }) => coldMs)),
+    importMs: median(roundResults.map(({ importMs }) => importMs)),
+    coldMs: median(roundResults.map(({ coldMs }) => coldMs)),
     warmMs: median(lastRound.warmMs),
     warmMaxMs: Math.max(...lastRound.warmMs),
     stopMs: median(lastRound.stopMs),

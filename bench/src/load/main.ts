@@ -106,7 +106,7 @@ async function measureUnderLoad(credentials: AdminCredentials, options: LoadOpti
   const busyProcesses: ChildProcess[] = [];
   try {
     const url = await deploy(api);
-    const podsBefore = await readyPods(api);
+    const podsBefore = await listReadyPods(api);
     for (let count = 0; count < options.busyProcessCount; count += 1)
       busyProcesses.push(spawn(process.execPath, ['-e', 'for (;;);'], { stdio: 'ignore' }));
     const endAtMs = performance.now() + options.seconds * 1000;
@@ -165,7 +165,7 @@ async function deploy(api: JsonApiClient): Promise<string> {
     spec,
   });
   const deadlineAtMs = performance.now() + podsTimeoutMs;
-  while ((await readyPods(api)).length < replicas) {
+  while ((await listReadyPods(api)).length < replicas) {
     if (performance.now() > deadlineAtMs) throw new Error('the pods were not ready in time');
     await sleep(500);
   }
@@ -182,7 +182,7 @@ async function deploy(api: JsonApiClient): Promise<string> {
   return url;
 }
 
-async function readyPods(api: JsonApiClient): Promise<Pod[]> {
+async function listReadyPods(api: JsonApiClient): Promise<Pod[]> {
   const { items } = (await api.call('GET', podsPath)) as { items: Pod[] };
   return items.filter(({ status }) =>
     status?.conditions?.some(

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ApiCluster } from '../api/server.js';
 import { describeMachine } from '../machine.js';
-import { processMetrics } from '../workloads/process-metrics.js';
+import { readProcessMetrics } from '../workloads/process-metrics.js';
 import { churnCrds, churnTitle } from './churn.js';
 
 /** Time for the startup garbage to be collected. */
@@ -45,7 +45,7 @@ export async function benchCrdMemory({ root, json }: { root: string; json: boole
   });
   const rows: Row[] = [];
   const recordMemory = (when: string) => {
-    const metrics = cluster.pids.map(processMetrics);
+    const metrics = cluster.pids.map(readProcessMetrics);
     const [storeBytes = 0, apiserverBytes = 0] = metrics.map(({ ownBytes }) => ownBytes);
     const [storeResidentBytes = 0, apiserverResidentBytes = 0] = metrics.map(
       (usage) => usage.residentBytes,

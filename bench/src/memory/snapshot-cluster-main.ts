@@ -7,7 +7,7 @@ import { BenchCluster } from '../workloads/bench-cluster.js';
 import { HeapProbe } from './heap-probe.js';
 import type { SnapshotPair, SnapshotRun } from './snapshot-cluster.js';
 import { roundMs, SteadyWorkload } from './steady-work.js';
-import { processesOf } from './usage.js';
+import { listClusterProcesses } from './usage.js';
 
 const port = 27_443;
 const { root, seconds, directory }: SnapshotRun = JSON.parse(process.argv[2] ?? '');
@@ -15,13 +15,13 @@ const roundsPerHalf = Math.ceil((seconds * 1000) / roundMs / 2);
 const cluster = new BenchCluster(root, port);
 const probe = new HeapProbe();
 
-const pathOf = (component: string, phase: string) => join(directory, `${component}.${phase}.heapsnapshot`);
+const snapshotPath = (component: string, phase: string) => join(directory, `${component}.${phase}.heapsnapshot`);
 const warn = (operation: string, error: unknown) =>
   process.stderr.write(`${operation} failed in the cluster for heap snapshots: ${messageOf(error)}\n`);
 
 async function runHalf(work: SteadyWorkload, firstRound: number): Promise<void> {
   for (let round = firstRound; round < firstRound + roundsPerHalf; round += 1) {
-    await Promise.all([work.round(round).catch((error) => warn(`round ${round}`, error)), sleep(roundMs)]);
+    await Promise.all([work.runRound(round).catch((error) => warn(`round ${round}`, error)), sleep(roundMs)]);
   }
 }
 
@@ -31,10 +31,10 @@ async function runHalf(work: SteadyWorkload, firstRound: number): Promise<void> 
  */
 async function writeSnapshots(phase: string): Promise<ReadonlyMap<string, number>> {
   const pids = new Map<string, number>();
-  for (const { name, pid } of await processesOf(cluster.processes)) {
+  for (const { name, pid } of await listClusterProcesses(cluster.processes)) {
     try {
       if (pid === null) throw new Error('the component is not running');
-      await probe.writeSnapshot(pid, pathOf(name, phase));
+      await probe.writeSnapshot(pid, snapshotPath(name, phase));
       pids.set(name, pid);
     } catch (error) {
       warn(`the snapshot of ${name}`, error);
@@ -54,8 +54,8 @@ try {
     .filter(([component]) => midpointPids.has(component))
     .map(([component, pid]) => ({
       component,
-      middlePath: pathOf(component, 'middle'),
-      endPath: pathOf(component, 'end'),
+      middlePath: snapshotPath(component, 'middle'),
+      endPath: snapshotPath(component, 'end'),
       hasRestarted: midpointPids.get(component) !== pid,
     }));
   process.stdout.write(JSON.stringify(pairs));

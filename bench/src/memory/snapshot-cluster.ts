@@ -29,8 +29,8 @@ export interface SnapshotRun {
 export async function runSnapshotCluster(run: SnapshotRun, signal: AbortSignal): Promise<SnapshotPair[]> {
   // Pods mount the Node.js installation directory (the parent of `bin`). The copy is placed in the checkout,
   // because some other directories, such as /dev/shm, are not visible to pods.
-  const prefix = join(run.root, 'bench/dist/node-copy');
-  const nodePath = join(prefix, 'bin/node');
+  const installDirectory = join(run.root, 'bench/dist/node-copy');
+  const nodePath = join(installDirectory, 'bin/node');
   mkdirSync(dirname(nodePath), { recursive: true });
   mkdirSync(run.directory, { recursive: true });
   copyFileSync(process.execPath, nodePath);
@@ -41,6 +41,6 @@ export async function runSnapshotCluster(run: SnapshotRun, signal: AbortSignal):
     if (exitCode !== 0) throw new Error(`the cluster for heap snapshots failed with exit code ${exitCode}`);
     return JSON.parse(output);
   } finally {
-    rmSync(prefix, { recursive: true });
+    rmSync(installDirectory, { recursive: true });
   }
 }

@@ -2,7 +2,7 @@ import type { HeapGrowth } from './heap-census.js';
 import type { SnapshotPair } from './snapshot-cluster.js';
 import type { Sample, Usage } from './usage.js';
 
-type Phases = Readonly<Record<'fresh' | 'middle' | 'threeQuarters' | 'end' | 'idle', Sample>>;
+type SamplesByPhase = Readonly<Record<'fresh' | 'middle' | 'threeQuarters' | 'end' | 'idle', Sample>>;
 
 const memoryColumns = [
   ['proportional', 'proportionalBytes'],
@@ -36,7 +36,7 @@ export class SteadyReport {
     this.#print({ when, usage, diskBytes }, [when, headerRow, ...rows, '']);
   }
 
-  summary(phases: Phases, machineInfo: { readonly machine: string; readonly commit: string }): void {
+  summary(phases: SamplesByPhase, machineInfo: { readonly machine: string; readonly commit: string }): void {
     const { fresh, middle, threeQuarters, end, idle } = phases;
     const formatGrowthTable = (title: string, earlierSample: Sample) => [
       formatRow(title, ['proportional', 'anonymous']),

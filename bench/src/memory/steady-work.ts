@@ -40,12 +40,12 @@ export class SteadyWorkload {
     const containers = [{ name: 'main', image: 'kubelab/node', args: ['-e', loggerProgram] }];
     const spec = { containers, terminationGracePeriodSeconds: 1 };
     await this.#client.for<Pod>(podKind).create({ apiVersion: 'v1', kind: 'Pod', metadata: loggerPod, spec });
-    await measurePodTimes(this.#client, { name: webDeployment.name, pods: replicas, probed: false });
+    await measurePodTimes(this.#client, { name: webDeployment.name, pods: replicas, hasProbe: false });
   }
 
   /** Restarts the Deployment and runs a Job. Every tenth round ends by killing the etcd leader. */
-  async round(roundNumber: number): Promise<void> {
-    for (const result of await Promise.allSettled([this.#restart(), this.#runJob(`round-${roundNumber}`)]))
+  async runRound(roundNumber: number): Promise<void> {
+    for (const result of await Promise.allSettled([this.#restartDeployment(), this.#runJob(`round-${roundNumber}`)]))
       if (result.status === 'rejected') throw result.reason;
     if (roundNumber % roundsPerKill !== 0) return;
     const { pid } = await this.#cluster.withRole('etcd-raft', 'leader');
@@ -58,7 +58,7 @@ export class SteadyWorkload {
     await this.#client.for(deploymentKind).delete(webDeployment);
   }
 
-  async #restart(): Promise<void> {
+  async #restartDeployment(): Promise<void> {
     const deployments = this.#client.for<Deployment>(deploymentKind);
     const annotations = { 'kubectl.kubernetes.io/restartedAt': new Date().toISOString() };
     await deployments.patch(webDeployment, 'merge', { spec: { template: { metadata: { annotations } } } });

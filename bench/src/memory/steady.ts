@@ -104,7 +104,7 @@ async function runRounds({ work, sample, show }: Dependencies, durationMs: numbe
     const atMs = elapsedMs();
     try {
       samples.push({ atMs, usage: await sample() });
-      await work.round(round);
+      await work.runRound(round);
     } catch (error) {
       failedRounds += 1;
       process.stderr.write(`round ${round} failed: ${messageOf(error)}\n`);
@@ -113,11 +113,11 @@ async function runRounds({ work, sample, show }: Dependencies, durationMs: numbe
     // Rounds follow a fixed schedule, so the pauses after a late round are shorter.
     await sleep(Math.max(0, round * roundMs - elapsedMs()));
     if (elapsedMs() < Math.min(lastReportAtMs + reportEveryMs, durationMs)) continue;
-    const recent = samplesBetween(lastReportAtMs);
+    const recentSamples = samplesBetween(lastReportAtMs);
     lastReportAtMs = elapsedMs();
     await show(
       `${Math.round(lastReportAtMs / 60_000)} min: ${round} rounds, ${failedRounds} failed, ${lateRounds} late`,
-      recent,
+      recentSamples,
     );
   }
   const spanMs = Math.max(durationMs * averagingFraction, 3 * roundMs);

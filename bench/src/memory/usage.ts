@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { run, type TestCluster } from '@kubelab/e2e';
-import { processMetrics } from '../workloads/process-metrics.js';
+import { readProcessMetrics } from '../workloads/process-metrics.js';
 import type { HeapProbe } from './heap-probe.js';
 
 export interface Usage {
@@ -20,7 +20,7 @@ export type Sample = ReadonlyMap<string, Usage>;
 type ClusterProcess = { readonly name: string; readonly pid: number | null };
 
 /** The components and the supervisor. */
-export async function processesOf(cluster: TestCluster): Promise<ClusterProcess[]> {
+export async function listClusterProcesses(cluster: TestCluster): Promise<ClusterProcess[]> {
   const pid = Number.parseInt(readFileSync(join(cluster.dataDirectory, 'supervisor.pid'), 'utf8'), 10);
   return [...(await cluster.components()), { name: 'supervisor', pid }];
 }
@@ -33,7 +33,7 @@ export function usageSampler(cluster: TestCluster, probe: HeapProbe): () => Prom
     // `kubelab status` is the most expensive part of sampling, so the process list is refreshed only after a
     // process has exited.
     if (processes.length === 0 || !processes.every(({ pid }) => isRunning(pid)))
-      processes = await processesOf(cluster);
+      processes = await listClusterProcesses(cluster);
     const sample = new Map<string, Usage>();
     for (const { name, pid } of processes) {
       if (isRunning(pid)) sample.set(name, usageOf(pid, await probe.usage(pid)));
@@ -43,7 +43,7 @@ export function usageSampler(cluster: TestCluster, probe: HeapProbe): () => Prom
 }
 
 function usageOf(pid: number, { heapUsed, heapTotal, external }: NodeJS.MemoryUsage): Usage {
-  const { proportionalBytes, anonymousBytes } = processMetrics(pid);
+  const { proportionalBytes, anonymousBytes } = readProcessMetrics(pid);
   return {
     proportionalBytes,
     anonymousBytes,

@@ -146,15 +146,15 @@ async function startNamespace(children: ChildProcess[]): Promise<number> {
 
 /** Lets kube-proxy write its rules for one Service. */
 async function applyRules(nsenterArgs: readonly string[]): Promise<void> {
-  const real = createRealWorld({ host: 'bench' });
+  const realWorld = createRealWorld({ host: 'bench' });
   const runOnNode: World['processes']['run'] = (options) =>
-    real.processes.run({
+    realWorld.processes.run({
       ...options,
       command: 'nsenter',
       args: [...nsenterArgs, options.command, ...options.args],
     });
-  const world = { ...real, processes: { ...real.processes, run: runOnNode } };
-  const telemetry = silentTelemetry(real, 'kube-proxy', 'bench');
+  const world = { ...realWorld, processes: { ...realWorld.processes, run: runOnNode } };
+  const telemetry = silentTelemetry(realWorld, 'kube-proxy', 'bench');
   const services = new NodeServices({
     world,
     telemetry,

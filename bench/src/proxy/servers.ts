@@ -141,9 +141,9 @@ const nodeFlags = [
  * the same data plane and needs no cluster.
  */
 async function endpointArgs({ root, directory, debugPort, listenPort, to }: EndpointOptions): Promise<string[]> {
-  const pki = join(directory, 'pki');
+  const pkiDirectory = join(directory, 'pki');
   const name = 'endpoint-0';
-  await ensurePki(createRealWorld({ host: 'bench' }), pki, [
+  await ensurePki(createRealWorld({ host: 'bench' }), pkiDirectory, [
     { name, commonName: name, organizations: [groups.operators], hosts: ['127.0.0.1'] },
   ]);
   return [
@@ -152,9 +152,9 @@ async function endpointArgs({ root, directory, debugPort, listenPort, to }: Endp
     ...flagArgs({
       '--name': name,
       '--listen': `127.0.0.1:${debugPort}`,
-      '--ca-file': join(pki, 'ca.crt'),
-      '--cert-file': join(pki, `${name}.crt`),
-      '--key-file': join(pki, `${name}.key`),
+      '--ca-file': join(pkiDirectory, 'ca.crt'),
+      '--cert-file': join(pkiDirectory, `${name}.crt`),
+      '--key-file': join(pkiDirectory, `${name}.key`),
       '--log-file': join(directory, 'endpoint.log'),
       '--forward': `127.0.0.1:${listenPort}=127.0.0.1:${to}`,
     }),
@@ -179,13 +179,13 @@ function findFreePort(): Promise<number> {
 
 async function untilListening(port: number): Promise<void> {
   const deadlineAtMs = Date.now() + startTimeoutMs;
-  while (!(await responds(port))) {
+  while (!(await acceptsConnections(port))) {
     if (Date.now() > deadlineAtMs) throw new Error(`nothing listens at port ${port}`);
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
 }
 
-function responds(port: number): Promise<boolean> {
+function acceptsConnections(port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ port, host: '127.0.0.1' });
     socket.once('connect', () => resolve(true));

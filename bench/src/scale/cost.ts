@@ -1,5 +1,5 @@
 import { readFileSync, writeFileSync } from 'node:fs';
-import { processMetrics } from '../workloads/process-metrics.js';
+import { readProcessMetrics } from '../workloads/process-metrics.js';
 
 /** The CPU time and the peak of the resident memory of a process. */
 export interface Usage {
@@ -19,11 +19,11 @@ export interface Cost {
 
 /** Begins to measure a running process. The returned function reads its usage since then. */
 export function startUsageMeter(pid: number): () => Usage {
-  const { cpuSeconds } = processMetrics(pid);
+  const { cpuSeconds } = readProcessMetrics(pid);
   // Resets the peak resident memory (VmHWM), see proc(5).
   writeFileSync(`/proc/${pid}/clear_refs`, '5');
   return () => ({
-    cpuMs: (processMetrics(pid).cpuSeconds - cpuSeconds) * 1_000,
+    cpuMs: (readProcessMetrics(pid).cpuSeconds - cpuSeconds) * 1_000,
     peakMiB: Number(/^VmHWM:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1_024,
   });
 }

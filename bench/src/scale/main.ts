@@ -24,7 +24,7 @@ const queries = [
   'logs deployment/app-1',
   'logs --grep status=503',
 ];
-const printUsage = new URL('./print-usage-main.js', import.meta.url).href;
+const usagePreloadUrl = new URL('./print-usage-main.js', import.meta.url).href;
 
 interface ScaleOptions {
   readonly root: string;
@@ -105,7 +105,7 @@ async function measureCommand(
 ): Promise<Usage> {
   const args = [
     '--import',
-    printUsage,
+    usagePreloadUrl,
     join(root, 'dist/kubelab.mjs'),
     '--data',
     dataDirectory,

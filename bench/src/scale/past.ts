@@ -37,7 +37,7 @@ export async function writeSyntheticHistory(
   directory: string,
   hours: number,
 ): Promise<void> {
-  const pastMs = hours * 3_600_000;
+  const historyMs = hours * 3_600_000;
   const resetDirectory = (folder: string) => {
     rmSync(`${directory}/${folder}`, { recursive: true });
     mkdirSync(`${directory}/${folder}`);
@@ -48,14 +48,14 @@ export async function writeSyntheticHistory(
       recording,
       folder,
       await SegmentLog.open(world, resetDirectory(folder), noLimits),
-      pastMs,
+      historyMs,
     );
-  writePodLogs(recording, resetDirectory('logs-quiet'), pastMs);
+  writePodLogs(recording, resetDirectory('logs-quiet'), historyMs);
   // Only the first incident's file is written. Because that incident is still open, history-0 rebuilds all
   // later incidents from the `steps` folder.
   const incidentChunks = decodeBlocks(readFileSync(`${recording.directory}/incidents/1.incident`)).flatMap(
     ({ head, body }) =>
-      encodeBlock(backdateHead(head, pastMs), Buffer.from(backdateText(body.toString(), pastMs))),
+      encodeBlock(backdateHead(head, historyMs), Buffer.from(backdateText(body.toString(), historyMs))),
   );
   writeFileSync(`${resetDirectory('incidents')}/1.incident`, Buffer.concat(incidentChunks));
 }
@@ -64,16 +64,16 @@ async function repeatEpisode(
   recording: Recording,
   folder: string,
   target: SegmentLog,
-  pastMs: number,
+  historyMs: number,
 ): Promise<void> {
   const isCompressed = compressedFolders.includes(folder);
   const source = await SegmentLog.open(world, `${recording.directory}/${folder}`, noLimits);
-  for (let agoMs = pastMs; agoMs >= 0; agoMs -= episodeEveryMs)
+  for (let agoMs = historyMs; agoMs >= 0; agoMs -= episodeEveryMs)
     for await (const { head, body } of source.blocks()) {
       const isInEpisode = head.toMs >= recording.episodeFromMs;
       // The oldest copy holds only the deployment that precedes the episode. Every later copy holds only the
       // episode.
-      if (agoMs === pastMs ? isInEpisode : !isInEpisode) continue;
+      if (agoMs === historyMs ? isInEpisode : !isInEpisode) continue;
       const text = backdateText((isCompressed ? inflateRawSync(body) : body).toString(), agoMs);
       await target.append(backdateHead(head, agoMs), isCompressed ? deflateRawSync(text) : Buffer.from(text));
     }
@@ -92,9 +92,9 @@ function backdateHead(head: BlockHead, agoMs: number): BlockHead {
 }
 
 /** Hollow pods log nothing, so their lines are synthetic. Whole segments are faster to write than blocks. */
-function writePodLogs({ pods, episodeFromMs }: Recording, directory: string, pastMs: number): void {
-  const blockCount = (pods * pastMs) / logEveryMs;
-  const timeOf = (order: number) => episodeFromMs - pastMs + Math.floor((order * pastMs) / blockCount);
+function writePodLogs({ pods, episodeFromMs }: Recording, directory: string, historyMs: number): void {
+  const blockCount = (pods * historyMs) / logEveryMs;
+  const timeOf = (order: number) => episodeFromMs - historyMs + Math.floor((order * historyMs) / blockCount);
   for (let firstBlock = 0; firstBlock < blockCount; firstBlock += blocksPerSegment) {
     const length = Math.min(blocksPerSegment, blockCount - firstBlock);
     const blocks = Array.from({ length }, (_, index) => buildLogBlock(firstBlock + index, timeOf(firstBlock + index), pods));

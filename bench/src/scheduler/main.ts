@@ -33,7 +33,7 @@ interface Metrics {
 }
 
 const wait = () => new Promise<void>((resolve) => setTimeout(resolve, pollMs));
-const round = (value: number, digits: number) => Number(value.toFixed(digits));
+const roundTo = (value: number, digits: number) => Number(value.toFixed(digits));
 
 /**
  * Runs a complete scheduler with informers, queue and bindings in this process. An in-memory replacement for
@@ -77,11 +77,11 @@ async function measureWorkload(workload: Workload, options: SchedulerBenchOption
     nodes: options.nodes,
     pods: pods.length,
     scheduled: countBoundPods(),
-    seconds: round(seconds, 2),
+    seconds: roundTo(seconds, 2),
     podsPerSecond: Math.round(countBoundPods() / seconds),
     podsPerCpuSecond: Math.round(countBoundPods() / ((cpuUsed.user + cpuUsed.system) / 1e6)),
-    cycleP50Ms: round(quantile(0.5), 3),
-    cycleP99Ms: round(quantile(0.99), 3),
+    cycleP50Ms: roundTo(quantile(0.5), 3),
+    cycleP99Ms: roundTo(quantile(0.99), 3),
     preempted: api.writeCount('DELETE pods'),
   };
 }

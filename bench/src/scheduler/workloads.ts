@@ -71,7 +71,7 @@ function buildPod(name: string, labels: Record<string, string>, spec: Spec = {},
 
 const generatePods = (count: number, createPod: (index: number) => Pod) =>
   Array.from({ length: count }, (_, index) => createPod(index));
-const plainPods = (count: number) => generatePods(count, (index) => buildPod(`pod-${index}`, { app: 'bench' }));
+const generatePlainPods = (count: number) => generatePods(count, (index) => buildPod(`pod-${index}`, { app: 'bench' }));
 const replicaSet = {
   resource: 'replicasets',
   object: {
@@ -87,9 +87,9 @@ const affinityTerm = (topologyKey: string, group: string) => ({
 });
 
 export const workloads: readonly Workload[] = [
-  { name: 'basic', existingPods: () => [], pendingPods: plainPods, objects: [] },
+  { name: 'basic', existingPods: () => [], pendingPods: generatePlainPods, objects: [] },
   // The most common case: pods of a ReplicaSet, spread by the scheduler's default constraints.
-  { name: 'replicaset', existingPods: () => [], pendingPods: plainPods, objects: [replicaSet] },
+  { name: 'replicaset', existingPods: () => [], pendingPods: generatePlainPods, objects: [replicaSet] },
   {
     name: 'affinity',
     existingPods: () => [],

@@ -72,7 +72,7 @@ function runSearch({ root, jobs }: Options, { operator, variant }: { operator: s
   const { seconds, plans, findings }: Report = JSON.parse(result.stdout);
   const outcomes: Record<string, number> = {};
   for (const { outcome } of plans) outcomes[outcome] = (outcomes[outcome] ?? 0) + 1;
-  const ran = plans.filter(({ outcome }) => outcome !== 'notRun');
-  const secondsPerPlan = ran.reduce((sum, plan) => sum + plan.seconds, 0) / Math.max(1, ran.length);
+  const executedPlans = plans.filter(({ outcome }) => outcome !== 'notRun');
+  const secondsPerPlan = executedPlans.reduce((sum, plan) => sum + plan.seconds, 0) / Math.max(1, executedPlans.length);
   return { operator, variant, outcomes, secondsPerPlan, seconds, findings };
 }

@@ -4,7 +4,7 @@ const title = 'How many times better kubelab is than etcd, row by row';
 const width = 860;
 const rowHeight = 26;
 const marginLeft = 290;
-const right = 190;
+const marginRight = 190;
 const top = 64;
 
 /**
@@ -17,7 +17,7 @@ export function drawChart(
 ): string {
   const ratioMax = Math.max(10, ...results.map(({ ratio }) => ratio));
   const ratioMin = Math.min(0.5, ...results.map(({ ratio }) => ratio));
-  const scale = (width - marginLeft - right) / Math.log(ratioMax / ratioMin);
+  const scale = (width - marginLeft - marginRight) / Math.log(ratioMax / ratioMin);
   const x = (ratio: number) => marginLeft + Math.log(ratio / ratioMin) * scale;
   const height = top + results.length * rowHeight + 34;
   const ticks = [0.5, 1, 2, 5, 10, 20, 50].filter((tick) => tick >= ratioMin && tick <= ratioMax);

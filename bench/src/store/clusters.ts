@@ -124,7 +124,7 @@ function nodeFlags(): string[] {
   return (process.env.KUBELAB_BENCH_NODE_FLAGS ?? '').split(' ').filter((flag) => flag !== '');
 }
 
-const port = (base: number, member: number) => base + member;
+const memberPort = (base: number, member: number) => base + member;
 
 export class KubelabCluster extends StoreCluster {
   readonly name = 'kubelab';
@@ -139,11 +139,11 @@ export class KubelabCluster extends StoreCluster {
   }
 
   endpoint(member: number): string {
-    return `127.0.0.1:${port(19_470, member)}`;
+    return `127.0.0.1:${memberPort(19_470, member)}`;
   }
 
   etcdEndpoint(member: number): string {
-    return `127.0.0.1:${port(19_475, member)}`;
+    return `127.0.0.1:${memberPort(19_475, member)}`;
   }
 
   protected memberCommand(member: number): readonly string[] {
@@ -205,7 +205,7 @@ export class EtcdCluster extends StoreCluster {
   }
 
   endpoint(member: number): string {
-    return `127.0.0.1:${port(19_480, member)}`;
+    return `127.0.0.1:${memberPort(19_480, member)}`;
   }
 
   etcdEndpoint(member: number): string {
@@ -216,8 +216,8 @@ export class EtcdCluster extends StoreCluster {
     const name = `m${member}`;
     const { caFile, certFile, keyFile } = this.tlsOf(`etcd-raft-${member}`);
     const clientUrl = `https://${this.endpoint(member)}`;
-    const peer = (other: number) => `https://127.0.0.1:${port(19_490, other)}`;
-    const initialCluster = members.map((other) => `m${other}=${peer(other)}`).join(',');
+    const peerUrl = (other: number) => `https://127.0.0.1:${memberPort(19_490, other)}`;
+    const initialCluster = members.map((other) => `m${other}=${peerUrl(other)}`).join(',');
     return [
       'etcd',
       ...flagArgs({
@@ -226,8 +226,8 @@ export class EtcdCluster extends StoreCluster {
         '--quota-backend-bytes': '8000000000',
         '--listen-client-urls': clientUrl,
         '--advertise-client-urls': clientUrl,
-        '--listen-peer-urls': peer(member),
-        '--initial-advertise-peer-urls': peer(member),
+        '--listen-peer-urls': peerUrl(member),
+        '--initial-advertise-peer-urls': peerUrl(member),
         '--initial-cluster': initialCluster,
         '--logger': 'zap',
         '--log-outputs': 'stderr',

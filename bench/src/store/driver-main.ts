@@ -60,7 +60,7 @@ class Driver {
     return toBytes(`bench/${String(n % this.#task.keys).padStart(8, '0')}`);
   }
 
-  #put(key: Uint8Array): TxnRequest {
+  #putRequest(key: Uint8Array): TxnRequest {
     return { compare: [], success: [{ type: 'put', key, value: this.#value }], failure: [] };
   }
 
@@ -69,11 +69,11 @@ class Driver {
     this.#nextKeyIndex += 1;
     switch (this.#task.operation) {
       case 'put':
-        await store.txn(this.#put(key));
+        await store.txn(this.#putRequest(key));
         return;
       case 'txn':
         await store.txn({
-          ...this.#put(key),
+          ...this.#putRequest(key),
           compare: [{ key, target: 'version', result: 'greater', number: -1 }],
           failure: [{ type: 'range', key }],
         });
@@ -127,7 +127,7 @@ class Driver {
   async #watch(): Promise<DriverReport> {
     const { clients, warmUpSeconds, seconds } = this.#task;
     const { clock, timers } = this.#world;
-    let received = 0;
+    let receivedEvents = 0;
     const prefix = toBytes('watched/');
     const watchStarts = Array.from({ length: clients }, (_, n) => {
       const watch = this.#store(n).watch({ key: prefix, rangeEnd: prefixEnd(prefix) });
@@ -135,7 +135,7 @@ class Driver {
         const countEvents = async () => {
           for await (const { events } of watch) {
             resolve();
-            received += events.length;
+            receivedEvents += events.length;
           }
         };
         void countEvents();
@@ -146,11 +146,11 @@ class Driver {
     const untilMs = fromMs + seconds * 1_000;
     let warmUpEvents: number | undefined;
     for (let puts = 0; clock.monotonicMs() < untilMs; puts += 1) {
-      if (clock.monotonicMs() > fromMs) warmUpEvents ??= received;
-      while (puts - received / clients > writerLeadMax && clock.monotonicMs() < untilMs) await timers.sleep(0);
-      await this.#store(0).txn(this.#put(toBytes(`watched/${puts % 100}`)));
+      if (clock.monotonicMs() > fromMs) warmUpEvents ??= receivedEvents;
+      while (puts - receivedEvents / clients > writerLeadMax && clock.monotonicMs() < untilMs) await timers.sleep(0);
+      await this.#store(0).txn(this.#putRequest(toBytes(`watched/${puts % 100}`)));
     }
-    const operations = received - (warmUpEvents ?? 0);
+    const operations = receivedEvents - (warmUpEvents ?? 0);
     return { operations, seconds: (clock.monotonicMs() - fromMs) / 1_000, p50Ms: 0, p99Ms: 0 };
   }
 
@@ -177,7 +177,7 @@ class Driver {
   async #untilWritten(): Promise<DriverReport> {
     for (;;) {
       try {
-        await this.#store(0).txn(this.#put(toBytes('probe')), { deadlineMs: probeTimeoutMs });
+        await this.#store(0).txn(this.#putRequest(toBytes('probe')), { deadlineMs: probeTimeoutMs });
         const nowMs = this.#world.clock.nowMs();
         // The latency fields carry the timestamp of the successful write.
         return { operations: 1, seconds: 0, p50Ms: nowMs, p99Ms: nowMs };
@@ -199,7 +199,7 @@ class Driver {
     let writeCount = 0;
     while (clock.monotonicMs() < untilMs) {
       const isAcknowledged = await this.#store(0)
-        .txn(this.#put(toBytes('gap')), { deadlineMs: gapWriteTimeoutMs })
+        .txn(this.#putRequest(toBytes('gap')), { deadlineMs: gapWriteTimeoutMs })
         .then(
           () => true,
           () => false,

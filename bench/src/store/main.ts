@@ -73,10 +73,10 @@ function isSelected({ only }: StoreBenchOptions, name: string): boolean {
 }
 
 async function createCertificates(directory: string): Promise<(name: string) => Tls> {
-  const pki = join(directory, 'pki');
+  const pkiDirectory = join(directory, 'pki');
   const world = createRealWorld({ host: 'bench' });
   const hosts = ['localhost', '127.0.0.1'];
-  await ensurePki(world, pki, [
+  await ensurePki(world, pkiDirectory, [
     ...[0, 1, 2].map((member) => ({
       name: `etcd-raft-${member}`,
       commonName: `etcd-raft-${member}`,
@@ -86,9 +86,9 @@ async function createCertificates(directory: string): Promise<(name: string) => 
     { name: 'driver', commonName: 'driver', organizations: [groups.operators], hosts },
   ]);
   return (name) => ({
-    caFile: join(pki, 'ca.crt'),
-    certFile: join(pki, `${name}.crt`),
-    keyFile: join(pki, `${name}.key`),
+    caFile: join(pkiDirectory, 'ca.crt'),
+    certFile: join(pkiDirectory, `${name}.crt`),
+    keyFile: join(pkiDirectory, `${name}.key`),
   });
 }
 

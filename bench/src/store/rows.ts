@@ -163,7 +163,7 @@ async function measureRestartMs(cluster: StoreCluster): Promise<number> {
  */
 export function sizeRows(count: number): readonly Row[] {
   const countLabel = count >= 1_000_000 ? `${count / 1_000_000} M` : `${count / 1_000}k`;
-  const restart: Row = {
+  const restartRow: Row = {
     name: `restart with ${countLabel} keys`,
     unit: 'ms',
     goal: 1,
@@ -184,13 +184,13 @@ export function sizeRows(count: number): readonly Row[] {
     rounds: noisyRounds,
     measure: async (cluster) => ({ value: await cluster.saveSnapshot() }),
   };
-  const puts = rateRow(`put with ${countLabel} keys, 100 on 10`, 4, 'put', 100, 10);
-  const put: Row = {
-    ...puts,
+  const basePutRow = rateRow(`put with ${countLabel} keys, 100 on 10`, 4, 'put', 100, 10);
+  const putRow: Row = {
+    ...basePutRow,
     rounds: 1,
-    measure: (cluster) => puts.measure(cluster, { seconds: longPutSeconds }),
+    measure: (cluster) => basePutRow.measure(cluster, { seconds: longPutSeconds }),
   };
-  return [restart, memoryRow, snapshot, put];
+  return [restartRow, memoryRow, snapshot, putRow];
 }
 
 /** Waits until the cluster accepts a write: then it has recovered its data and elected a leader. */

@@ -26,9 +26,9 @@ export class BenchCluster {
   async up(
     nodeCount: number,
     hollowNodeCount: number,
-    runtime: readonly string[] = ['--runtime', 'process'],
+    runtimeFlags: readonly string[] = ['--runtime', 'process'],
   ): Promise<void> {
-    await this.processes.up('--nodes', String(nodeCount), '--hollow-nodes', String(hollowNodeCount), ...runtime);
+    await this.processes.up('--nodes', String(nodeCount), '--hollow-nodes', String(hollowNodeCount), ...runtimeFlags);
   }
 
   /** Returns a component's process ID and address. `pid` is 0 if the component is not running. */
@@ -42,11 +42,11 @@ export class BenchCluster {
   async wire(name: string): Promise<{ readonly context: WireContext; readonly tls: TlsMaterial }> {
     const world = createRealWorld({ host: 'bench' });
     const telemetry = silentTelemetry(world, 'bench', 'bench');
-    const pki = join(this.processes.dataDirectory, 'pki');
+    const pkiDirectory = join(this.processes.dataDirectory, 'pki');
     const tls = await loadTls(world, {
-      caFile: join(pki, 'ca.crt'),
-      certFile: join(pki, `${name}.crt`),
-      keyFile: join(pki, `${name}.key`),
+      caFile: join(pkiDirectory, 'ca.crt'),
+      certFile: join(pkiDirectory, `${name}.crt`),
+      keyFile: join(pkiDirectory, `${name}.key`),
     });
     return { context: { world, telemetry, links: createLinks() }, tls };
   }

@@ -3,7 +3,7 @@ import { type Deployment, deploymentKind } from '@kubelab/api';
 import { describeMachine } from '../machine.js';
 import { BenchCluster } from './bench-cluster.js';
 import { measurePodTimes, type PodTimes } from './pod-times.js';
-import { type ProcessMetrics, processMetrics } from './process-metrics.js';
+import { type ProcessMetrics, readProcessMetrics } from './process-metrics.js';
 import { benchPodStarts } from './runtimes.js';
 
 const settleMs = 10_000;
@@ -45,7 +45,7 @@ export async function benchPods(options: WorkloadsOptions): Promise<void> {
       await cluster.up(nodes, hollowNodes);
       const client = await cluster.connect();
       metrics = await measureComponents(cluster, async () => {
-        podTimes = await measurePodTimes(client, { name: 'web', pods, probed: hollowNodes === 0 });
+        podTimes = await measurePodTimes(client, { name: 'web', pods, hasProbe: hollowNodes === 0 });
       });
     } finally {
       await cluster.remove();
@@ -97,7 +97,7 @@ export async function benchMemory(options: Pick<WorkloadsOptions, 'root' | 'json
     idleUsage = await measureComponents(cluster, () => sleep(idleForMs));
     const client = await cluster.connect();
     loadedUsage = await measureComponents(cluster, async () => {
-      await measurePodTimes(client, { name: 'load', pods: loadPodCount, probed: true });
+      await measurePodTimes(client, { name: 'load', pods: loadPodCount, hasProbe: true });
       await client.for<Deployment>(deploymentKind).delete({ namespace: 'default', name: 'load' });
       await sleep(settleMs);
     });
@@ -111,13 +111,13 @@ export async function measureComponents(cluster: BenchCluster, work: () => Promi
   const runningComponents = (await cluster.processes.components()).flatMap(({ name, kind, pid }) =>
     pid === null ? [] : [{ name, kind, pid }],
   );
-  const cpuSecondsBefore = new Map(runningComponents.map(({ name, pid }) => [name, processMetrics(pid).cpuSeconds]));
+  const cpuSecondsBefore = new Map(runningComponents.map(({ name, pid }) => [name, readProcessMetrics(pid).cpuSeconds]));
   const startedMs = performance.now();
   await work();
   const seconds = (performance.now() - startedMs) / 1000;
   return new Map(
     runningComponents.map(({ name, kind, pid }) => {
-      const metricsAfter = processMetrics(pid);
+      const metricsAfter = readProcessMetrics(pid);
       const usedSeconds = metricsAfter.cpuSeconds - (cpuSecondsBefore.get(name) ?? 0);
       return [name, { ...metricsAfter, kind, usedSeconds, cpuPercent: (100 * usedSeconds) / seconds }];
     }),

@@ -2,11 +2,11 @@ import { spawnSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Deployment, deploymentKind, type Pod, podKind } from '@kubelab/api';
 import type { Client } from '@kubelab/client';
-import { processes } from '../containers/process-tree.js';
+import { listProcesses } from '../containers/process-tree.js';
 import { median } from '../median.js';
 import type { BenchCluster } from './bench-cluster.js';
 import { measurePodTimes } from './pod-times.js';
-import { processMetrics } from './process-metrics.js';
+import { readProcessMetrics } from './process-metrics.js';
 
 const singlePods = 11;
 const execRounds = 11;
@@ -48,8 +48,8 @@ export interface PodStarts {
 export async function measurePodStarts(node: StartedNode, manyPods: number): Promise<PodStarts> {
   const { cluster, image } = node;
   const client = await cluster.connect();
-  const timeSinglePod = async (name: string, probed: boolean) =>
-    (await measurePodTimes(client, { name, pods: 1, probed, image })).allReadyMs;
+  const timeSinglePod = async (name: string, hasProbe: boolean) =>
+    (await measurePodTimes(client, { name, pods: 1, hasProbe, image })).allReadyMs;
   await timeSinglePod('first', true); // Warms up the log writer and the page cache.
   const probedTimesMs: number[] = [];
   const withoutProbe: number[] = [];
@@ -60,17 +60,17 @@ export async function measurePodStarts(node: StartedNode, manyPods: number): Pro
     await sleep(settleMs);
   }
   const execMs = await measureExec(cluster, client);
-  await removeAll(client);
-  const bytesBefore = await podMemory(node);
+  await deleteDeployments(client);
+  const bytesBefore = await readPodMemoryBytes(node);
   const secondsBefore = await readNodeCpuSeconds(node);
-  const batchTimes = await measurePodTimes(client, { name: 'many', pods: manyPods, probed: true, image });
+  const batchTimes = await measurePodTimes(client, { name: 'many', pods: manyPods, hasProbe: true, image });
   const cpuSecondsPerPod = ((await readNodeCpuSeconds(node)) - secondsBefore) / manyPods;
-  const bytesPerPod = ((await podMemory(node)) - bytesBefore) / manyPods;
+  const bytesPerPod = ((await readPodMemoryBytes(node)) - bytesBefore) / manyPods;
   const batchMetrics = { manyPods, manyReadyMs: batchTimes.allReadyMs, bytesPerPod, cpuSecondsPerPod };
   return { oneReadyMs: median(probedTimesMs), oneStartedMs: median(withoutProbe), ...batchMetrics, execMs };
 }
 
-async function removeAll(client: Client): Promise<void> {
+async function deleteDeployments(client: Client): Promise<void> {
   const [deployments, pods] = [client.for<Deployment>(deploymentKind), client.for<Pod>(podKind)];
   const namespace = 'default';
   for (const { metadata } of (await deployments.list({ namespace })).items)
@@ -97,7 +97,7 @@ async function listNodeProcesses({ cluster, containerdFolder }: StartedNode) {
   const kubeletPids = (await cluster.processes.components()).flatMap(({ kind, pid }) =>
     kind === 'kubelet' ? [pid] : [],
   );
-  const processesByPid = processes();
+  const processesByPid = listProcesses();
   const entries = [...processesByPid.values()];
   // A shim daemonizes, so only its command line shows which runtime it belongs to.
   const containerdProcesses = entries.filter(
@@ -105,11 +105,11 @@ async function listNodeProcesses({ cluster, containerdFolder }: StartedNode) {
   );
   const daemons = new Set([
     ...kubeletPids,
-    ...containerdProcesses.filter(({ parent }) => parent === process.pid).map(({ pid }) => pid),
+    ...containerdProcesses.filter(({ parentPid }) => parentPid === process.pid).map(({ pid }) => pid),
   ]);
-  const roots = new Set([...daemons, ...containerdProcesses.map(({ pid }) => pid)]);
+  const rootPids = new Set([...daemons, ...containerdProcesses.map(({ pid }) => pid)]);
   const belongsToNode = (pid: number): boolean =>
-    roots.has(pid) || (pid > 1 && belongsToNode(processesByPid.get(pid)?.parent ?? 0));
+    rootPids.has(pid) || (pid > 1 && belongsToNode(processesByPid.get(pid)?.parentPid ?? 0));
   return {
     daemons: entries.filter(({ pid }) => daemons.has(pid)),
     started: entries.filter(({ pid }) => belongsToNode(pid) && !daemons.has(pid)),
@@ -122,11 +122,11 @@ async function readNodeCpuSeconds(node: StartedNode): Promise<number> {
 }
 
 /** The memory of everything that the kubelet and containerd have started. */
-async function podMemory(node: StartedNode): Promise<number> {
+async function readPodMemoryBytes(node: StartedNode): Promise<number> {
   let bytes = 0;
   for (const { pid } of (await listNodeProcesses(node)).started) {
     try {
-      bytes += processMetrics(pid).proportionalBytes;
+      bytes += readProcessMetrics(pid).proportionalBytes;
     } catch {
       // The process has exited.
     }

@@ -17,7 +17,7 @@ interface WorkloadOptions {
   readonly name: string;
   readonly pods: number;
   /** Whether the pods have a readiness probe. Pods created by `kubectl create deployment` have no probe. */
-  readonly probed: boolean;
+  readonly hasProbe: boolean;
   /** An image that runs the kubelab/echo server. */
   readonly image?: string;
 }
@@ -25,7 +25,7 @@ interface WorkloadOptions {
 /** Creates a Deployment and watches its pods until all are Ready. */
 export async function measurePodTimes(client: Client, workload: WorkloadOptions): Promise<PodTimes> {
   const seenMs = new Map<string, number>();
-  const readyMs = new Map<string, number>();
+  const readyAtMs = new Map<string, number>();
   const stopping = new AbortController();
   const pods = client.for<Pod>(podKind);
   const labelSelector = `${labelKey}=${workload.name}`;
@@ -39,8 +39,8 @@ export async function measurePodTimes(client: Client, workload: WorkloadOptions)
       const isReady = object.status?.conditions?.some(
         ({ type, status }) => type === 'Ready' && status === 'True',
       );
-      if (isReady === true && !readyMs.has(uid)) readyMs.set(uid, nowMs);
-      if (readyMs.size >= workload.pods) return;
+      if (isReady === true && !readyAtMs.has(uid)) readyAtMs.set(uid, nowMs);
+      if (readyAtMs.size >= workload.pods) return;
     }
   };
   const timer = setTimeout(() => stopping.abort(), timeoutMs);
@@ -53,21 +53,21 @@ export async function measurePodTimes(client: Client, workload: WorkloadOptions)
     clearTimeout(timer);
     stopping.abort();
   }
-  const lastReadyAtMs = Math.max(...readyMs.values());
-  const durationsMs = [...readyMs]
+  const lastReadyAtMs = Math.max(...readyAtMs.values());
+  const durationsMs = [...readyAtMs]
     .map(([uid, atMs]) => atMs - (seenMs.get(uid) ?? atMs))
     .sort((a, b) => a - b);
   const quantile = (share: number) =>
     Math.round(durationsMs[Math.min(durationsMs.length - 1, Math.floor(durationsMs.length * share))] ?? 0);
   return {
-    pods: readyMs.size,
+    pods: readyAtMs.size,
     allReadyMs: Math.round(lastReadyAtMs - startedMs),
     p50Ms: quantile(0.5),
     p99Ms: quantile(0.99),
   };
 }
 
-function buildDeployment({ name, pods, probed, image = 'kubelab/echo' }: WorkloadOptions): Deployment {
+function buildDeployment({ name, pods, hasProbe, image = 'kubelab/echo' }: WorkloadOptions): Deployment {
   const labels = { [labelKey]: name };
   const probe = { httpGet: { path: '/healthz', port: 8080 }, periodSeconds: 1 };
   return {
@@ -81,7 +81,7 @@ function buildDeployment({ name, pods, probed, image = 'kubelab/echo' }: Workloa
         metadata: { name: '', labels },
         spec: {
           terminationGracePeriodSeconds: 1,
-          containers: [{ name: 'main', image, ...(probed ? { readinessProbe: probe } : {}) }],
+          containers: [{ name: 'main', image, ...(hasProbe ? { readinessProbe: probe } : {}) }],
         },
       },
     },

@@ -18,10 +18,10 @@ export interface ProcessMetrics {
 }
 
 /** Reads the metrics of a process on this machine from /proc (Linux). */
-export function processMetrics(pid: number): ProcessMetrics {
-  const rollup = readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8');
+export function readProcessMetrics(pid: number): ProcessMetrics {
+  const smapsRollup = readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8');
   const readKiB = (name: string) =>
-    Number(new RegExp(`^${name}:\\s+(\\d+) kB`, 'm').exec(rollup)?.[1] ?? 0);
+    Number(new RegExp(`^${name}:\\s+(\\d+) kB`, 'm').exec(smapsRollup)?.[1] ?? 0);
   const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
   // The command's name may contain any character, so parse what follows it: fields 12
   // and 13 are user and system time.

@@ -118,8 +118,8 @@ function formatReport(outcomes: readonly Outcome[]): string[] {
     ),
     ...Object.entries(cellFormatters).map(([title, cell]) => formatRow(title, measuredRuntimes.map(cell))),
   ];
-  const reasons = outcomes.flatMap((outcome) =>
+  const skipReasons = outcomes.flatMap((outcome) =>
     'notMeasured' in outcome ? [`${outcome.runtime} is not measured: ${outcome.notMeasured}`] : [],
   );
-  return [...(measuredRuntimes.length > 0 ? table : []), ...reasons];
+  return [...(measuredRuntimes.length > 0 ? table : []), ...skipReasons];
 }

@@ -5,7 +5,7 @@ import { parseInstanceName } from '@kubelab/topology';
 
 /** Returns a component's name in its dashboard colour, padded to `width`. */
 export function formatComponentName(terminal: Terminal, name: string, width = 0): string {
-  const style = parseInstanceName(name)?.description.page.colour;
+  const style = parseInstanceName(name)?.description.appearance.colour;
   return `${style === undefined ? name : styled(terminal, style, name)}${' '.repeat(Math.max(0, width - name.length))}`;
 }
 
@@ -41,9 +41,9 @@ export function statusTable(terminal: Terminal, components: readonly ComponentSt
   ]);
   const [headerLine = '', ...lines] = columns([header, ...rows]);
   const states = components.map(displayState);
-  const painted = lines.map((line, index) => {
+  const colouredLines = lines.map((line, index) => {
     const state = states[index];
     return state === undefined ? line : line.replace(state, styled(terminal, stateStyles[state], state));
   });
-  return [styled(terminal, 'bold', headerLine), ...painted];
+  return [styled(terminal, 'bold', headerLine), ...colouredLines];
 }

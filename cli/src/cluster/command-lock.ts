@@ -64,8 +64,8 @@ async function lockFolder(
     if (!(await disk.exists(dataDirectory))) throw new UsageError(`${dataDirectory} has been removed`);
     await disk.makeDirectory(folder);
     const lock = await disk.lock(folder, { holder, waitMs: 0 });
-    let released: Promise<void> | undefined;
-    return { release: () => (released ??= lock.release()) };
+    let releasePromise: Promise<void> | undefined;
+    return { release: () => (releasePromise ??= lock.release()) };
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
     if (error.code !== 'inUse') throw new UsageError(`cannot lock ${dataDirectory}: ${error.message}`);

@@ -17,9 +17,9 @@ export function defaultDataDirectory(installation: {
   // The first node_modules in the path is the project's, because pnpm stores packages in nested directories.
   const modulesIndex = root.indexOf('/node_modules/');
   if (modulesIndex === -1) return join(root, '.kubelab');
-  const project = root.slice(0, modulesIndex);
-  const isNpxCache = dirname(project).endsWith('/_npx');
-  return join(exists(join(project, 'package.json')) && !isNpxCache ? project : home, '.kubelab');
+  const projectDirectory = root.slice(0, modulesIndex);
+  const isNpxCache = dirname(projectDirectory).endsWith('/_npx');
+  return join(exists(join(projectDirectory, 'package.json')) && !isNpxCache ? projectDirectory : home, '.kubelab');
 }
 
 /** The data directory when the kubelab CLI runs inside a Docker Compose container. */

@@ -1,6 +1,6 @@
 import { type EndpointSlice, endpointSliceKind, type Service } from '@kubelab/api';
 import { type CallContext, type Client, keyOf } from '@kubelab/client';
-import { kubectlArgsOf, readyCount } from '@kubelab/history-service/diagnosis';
+import { kubectlArgsOf, countReadyEndpoints } from '@kubelab/history-service/diagnosis';
 
 const linesMax = 10;
 
@@ -14,7 +14,7 @@ export async function servicesWithoutEndpoints(
   return services
     .filter(({ spec }) => spec?.type !== 'ExternalName' && Object.keys(spec?.selector ?? {}).length > 0)
     .map(keyOf)
-    .filter((service) => readyCount(service, items) === 0);
+    .filter((service) => countReadyEndpoints(service, items) === 0);
 }
 
 /** Formats a warning for each of these Services, for `kubelab status` and `kubelab services`. */

@@ -51,7 +51,7 @@ export function isSupervisorRunning(world: World, { cluster, tls }: KnownCluster
 }
 
 /** Returns the data directory's Docker Compose cluster, if it is running. */
-export async function runningInCompose(
+export async function findRunningComposeCluster(
   world: World,
   dataDirectory: string,
 ): Promise<KnownCluster | undefined> {
@@ -65,12 +65,12 @@ export async function runningInCompose(
  * the one started last.
  */
 export async function selectCluster(world: World, dataDirectory: string): Promise<KnownCluster | undefined> {
-  const processes = await loadKnownCluster(world, dataDirectory);
+  const processCluster = await loadKnownCluster(world, dataDirectory);
   const composeCluster = await loadKnownCluster(world, clusterPaths(dataDirectory).compose);
-  if (processes === undefined || composeCluster === undefined) return processes ?? composeCluster;
-  if (await isSupervisorRunning(world, processes)) return processes;
-  const isComposeNewer = (composeCluster.cluster.startedAtMs ?? 0) > (processes.cluster.startedAtMs ?? 0);
-  return isComposeNewer || (await isSupervisorRunning(world, composeCluster)) ? composeCluster : processes;
+  if (processCluster === undefined || composeCluster === undefined) return processCluster ?? composeCluster;
+  if (await isSupervisorRunning(world, processCluster)) return processCluster;
+  const isComposeNewer = (composeCluster.cluster.startedAtMs ?? 0) > (processCluster.cluster.startedAtMs ?? 0);
+  return isComposeNewer || (await isSupervisorRunning(world, composeCluster)) ? composeCluster : processCluster;
 }
 
 /** Like `selectCluster`, but throws an error that explains how to create a cluster if there is none. */

@@ -31,7 +31,7 @@ export async function acquireSupervisorLock(
     isReleased = true;
     return client.close();
   };
-  const holdLock = async (respond: (attempt: LockAttempt) => void, onGranted: () => void) => {
+  const holdLock = async (settle: (attempt: LockAttempt) => void, onGranted: () => void) => {
     const request = { head: { holder }, payload: noBytes };
     for (; !isReleased; await world.timers.sleep(retryMs)) {
       try {
@@ -44,18 +44,18 @@ export async function acquireSupervisorLock(
         if (error.code === 'unimplemented') return onGranted();
         if (error.code !== 'alreadyExists') continue;
         lockLoss.abort(new UsageError(`${error.message} took over while the supervisor was not responding`));
-        respond({ heldBy: error.message });
+        settle({ heldBy: error.message });
         return release();
       }
     }
   };
   return new Promise((resolve, reject) => {
-    const onGranted = () => respond({ lostSignal: lockLoss.signal, release });
+    const onGranted = () => settle({ lostSignal: lockLoss.signal, release });
     const timeout = world.timers.setTimeout(onGranted, timeoutMs);
-    const respond = (attempt: LockAttempt) => {
+    const settle = (attempt: LockAttempt) => {
       timeout.cancel();
       resolve(attempt);
     };
-    holdLock(respond, onGranted).catch(reject);
+    holdLock(settle, onGranted).catch(reject);
   });
 }

@@ -3,7 +3,7 @@ import { Argument } from 'commander';
 import type { AddFlags } from '../features/reconfigure/requests.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples } from '../flags/help.js';
-import { repeated } from '../host/option-values.js';
+import { collectValues } from '../host/option-values.js';
 
 const addableKinds = [...new Set([...addableNames, ...scalableKinds.map(({ kind }) => kind)])];
 
@@ -17,8 +17,8 @@ export const addAddCommand: AddCommand = (program, host, getDataDirectory, withE
     .option('--cpu <amount>', "CPU capacity of the node, such as 2 or 500m (default: this machine's)")
     .option('--memory <amount>', "memory capacity of the node, such as 4Gi (default: this machine's)")
     .option('--zone <name>', 'zone of the node')
-    .option('--label <key=value>', 'label to set on the node; can be repeated', repeated)
-    .option('--taint <key=value:effect>', 'taint to set on the node; can be repeated', repeated)
+    .option('--label <key=value>', 'label to set on the node; can be repeated', collectValues)
+    .option('--taint <key=value:effect>', 'taint to set on the node; can be repeated', collectValues)
     .option('--program <file>', "run this program instead of kubelab's scheduler or controller-manager")
     .option('--no-wait', 'start the change without waiting for it to finish')
     .addHelpText(

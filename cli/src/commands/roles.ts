@@ -11,7 +11,7 @@ export const addRolesCommand: AddCommand = (program, host) => {
     )
     .addHelpText('after', examples('kubelab roles | kubectl --kubeconfig other.conf apply -f -'))
     .action(async () => {
-      const { roles } = await import('../actions/access/roles.js');
-      roles(host);
+      const { printRoles } = await import('../actions/access/roles.js');
+      printRoles(host);
     });
 };

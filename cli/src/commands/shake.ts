@@ -5,7 +5,7 @@ import { parsePlan } from '../features/shake/plan-text.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { addClusterFlags } from '../flags/cluster-options.js';
 import { examples, outputOption } from '../flags/help.js';
-import { duration, numberWithin, repeated, wholeNumber } from '../host/option-values.js';
+import { duration, numberWithin, collectValues, wholeNumber } from '../host/option-values.js';
 
 const jobsMax = 32;
 /**
@@ -49,22 +49,22 @@ export const addShakeCommand: AddCommand = (program, host, _getDataDirectory, wi
     .option(
       '--ignore <pattern>',
       'ignore differences in RESOURCE[/NAME][:.PATH], where * is a wildcard; can be repeated',
-      repeated,
+      collectValues,
     )
     .option(
       '--quiet-time <time>',
       'how long the operator must be idle before a step with the expected state ends (default: 200ms)',
-      positiveDuration,
+      parsePositiveDuration,
     )
     .option(
       '--patience <time>',
       'how long the operator must be idle before an unexpected state is reported (default: 3s)',
-      positiveDuration,
+      parsePositiveDuration,
     )
     .option(
       '--timeout <time>',
       "timeout for the operator's first request, and for a step to settle (default: 60s)",
-      positiveDuration,
+      parsePositiveDuration,
     )
     .option(
       '--service-account <namespace/name>',
@@ -74,7 +74,7 @@ export const addShakeCommand: AddCommand = (program, host, _getDataDirectory, wi
     .option('--verbose', "print the operator's output", false)
     .option('--junit <file>', 'also write the result as JUnit XML')
     .addOption(outputOption('text'));
-  const repeatedFlags = recordFlags(addClusterFlags(command));
+  const reproduceFlags = recordFlags(addClusterFlags(command));
   command
     .addHelpText(
       'after',
@@ -85,7 +85,7 @@ export const addShakeCommand: AddCommand = (program, host, _getDataDirectory, wi
     )
     .action(async (scenario: string, operatorCommand: string[], flags: ShakeFlags) => {
       const { shake } = await import('../actions/shake/shake.js');
-      await withExitCode(shake(host, { scenario, operatorCommand, flags, repeatedFlags }));
+      await withExitCode(shake(host, { scenario, operatorCommand, flags, reproduceFlags }));
     });
 };
 
@@ -120,7 +120,7 @@ function collectPlan(text: string, earlierPlans: readonly Plan[] = []): Plan[] {
   return [...earlierPlans, plan];
 }
 
-function positiveDuration(text: string): number {
+function parsePositiveDuration(text: string): number {
   const ms = duration(text);
   if (ms === 0) throw new InvalidArgumentError('expected a positive duration, such as 500ms.');
   return ms;

@@ -1,6 +1,6 @@
 import { UsageError } from '@kubelab/terminal';
 import type { Command } from 'commander';
-import { repeated } from '../host/option-values.js';
+import { collectValues } from '../host/option-values.js';
 
 /** `--app`, followed by the flags that require it. */
 export const appFlags = ['app', 'entry', 'values', 'set', 'namespace', 'plan'];
@@ -15,8 +15,8 @@ export function addFailoverOptions(command: Command): Command {
       '--entry <address>',
       'with --app: what to probe, such as web, web:8080/cart, tcp://db or ingress/shop',
     )
-    .option('--values <file>', 'with --app: a values file for the chart; can be repeated', repeated)
-    .option('--set <key=value>', 'with --app: a value for the chart; can be repeated', repeated)
+    .option('--values <file>', 'with --app: a values file for the chart; can be repeated', collectValues)
+    .option('--set <key=value>', 'with --app: a value for the chart; can be repeated', collectValues)
     .option('--namespace <name>', 'with --app: the namespace for objects that specify none')
     .option(
       '--plan <file>',

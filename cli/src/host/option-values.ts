@@ -1,4 +1,4 @@
-import { periodMs } from '@kubelab/world/duration';
+import { parsePeriodMs } from '@kubelab/world/duration';
 import { InvalidArgumentError } from 'commander';
 
 /** Parsers for option values. They throw commander's error, which names the option. */
@@ -22,13 +22,13 @@ export function trueOrFalse(text: string): boolean {
 
 /** Parses a duration such as `60s` or `5m` to milliseconds. */
 export function duration(text: string): number {
-  const ms = periodMs(text);
+  const ms = parsePeriodMs(text);
   if (ms === undefined) throw new InvalidArgumentError('expected a duration such as 60s or 5m.');
   return Math.ceil(ms);
 }
 
 /** Collects the values of an option that may be given several times. */
-export const repeated = (text: string, previousValues: readonly string[] = []): string[] => [...previousValues, text];
+export const collectValues = (text: string, previousValues: readonly string[] = []): string[] => [...previousValues, text];
 
 export function choice<T extends string>(allowedValues: readonly T[]): (text: string) => T {
   return (text) => {

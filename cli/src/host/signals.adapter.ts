@@ -46,36 +46,36 @@ export const onInterrupt = (handler: Listener): (() => void) => register(handler
  * Runs `work`. If the process exits before `work` has settled, calls `cleanUp`, which must be synchronous.
  */
 export async function withCleanUp<T>(cleanUp: Listener, work: () => Promise<T>): Promise<T> {
-  const remove = register(cleanUps, cleanUp);
+  const unregister = register(cleanUps, cleanUp);
   try {
     return await work();
   } finally {
-    remove();
+    unregister();
   }
 }
 
 /** Runs `work` with a signal that an interruption aborts. */
 export async function withInterruptSignal<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const interruption = new AbortController();
-  const remove = onInterrupt(() => interruption.abort());
+  const unregister = onInterrupt(() => interruption.abort());
   try {
     return await work(interruption.signal);
   } finally {
-    remove();
+    unregister();
   }
 }
 
 /** Runs short `work` that must not stop halfway. A signal takes effect afterwards. */
 export async function uninterrupted<T>(work: () => Promise<T>): Promise<T> {
-  let received: NodeJS.Signals | undefined;
-  const remove = onInterrupt((signal) => {
-    received = signal;
+  let deferredSignal: NodeJS.Signals | undefined;
+  const unregister = onInterrupt((signal) => {
+    deferredSignal = signal;
   });
   try {
     return await work();
   } finally {
-    remove();
-    if (received !== undefined && handlers.size === 0) exitWithSignal(received);
+    unregister();
+    if (deferredSignal !== undefined && handlers.size === 0) exitWithSignal(deferredSignal);
   }
 }
 

@@ -59,16 +59,16 @@ function section(help: Help, command: Command, parents: readonly string[], table
 /** Describes a command's flags, or links to an earlier table for a shared group. Adds to `tables`. */
 function flagBlocks(command: string, rows: readonly string[][], tables: FlagTables): string[] {
   const references: string[] = [];
-  let remaining = rows;
+  let remainingRows = rows;
   for (const [earlierCommand, earlierRows] of tables) {
-    const shared = remaining.filter((row) => earlierRows.some((other) => other.join() === row.join()));
+    const shared = remainingRows.filter((row) => earlierRows.some((other) => other.join() === row.join()));
     if (shared.length < sharedFlagsMin) continue;
-    remaining = remaining.filter((row) => !shared.includes(row));
+    remainingRows = remainingRows.filter((row) => !shared.includes(row));
     const link = `[\`${earlierCommand}\`](#${earlierCommand.replaceAll(' ', '-')})`;
     references.push(`These flags work as for ${link}: ${shared.map(([flag]) => flag).join(', ')}.`);
   }
-  tables.set(command, remaining);
-  return [...table(['flag', 'meaning'], remaining), ...references];
+  tables.set(command, remainingRows);
+  return [...table(['flag', 'meaning'], remainingRows), ...references];
 }
 
 function subcommands(help: Help, command: Command): Command[] {
@@ -111,10 +111,10 @@ function codeBlock(text: string): string {
 
 /** Escapes a help text outside of its code spans, and links the pages of docs/ that it names. */
 function toMarkdown(text: string): string {
-  const prose = (part: string) =>
+  const escapeProse = (part: string) =>
     part.replace(/[\\<*]/g, '\\$&').replace(/\bdocs\/([\w/-]+\.md)\b/g, '[$1](../$1)');
   return text
     .split(/(`[^`]*`)/)
-    .map((part, index) => (index % 2 === 0 ? prose(part) : part))
+    .map((part, index) => (index % 2 === 0 ? escapeProse(part) : part))
     .join('');
 }

@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import type { Deployment, KubeObject, Node, Pod, Service } from '@kubelab/api';
 import { type Connection, patchTypes, versionPath } from '@kubelab/e2e/connection';
-import { renderApplication, patched } from '@kubelab/e2e/corpus';
+import { renderApplication, applyPatches } from '@kubelab/e2e/corpus';
 import { until } from '@kubelab/e2e/run';
 import type { Side } from './contract.js';
 
 const readRepoFile = (path: string) => readFileSync(new URL(`../../../../${path}`, import.meta.url), 'utf8');
-export const polling = { timeoutMs: 180_000, everyMs: 1_000 };
+export const pollOptions = { timeoutMs: 180_000, everyMs: 1_000 };
 
 export function isReady({ status }: Pod | Node): boolean {
   return (
@@ -43,7 +43,7 @@ export class Application {
       matchFields: [{ key: 'metadata.name', operator: 'In', values: [this.#side.victimNode] }],
     };
     const nodeAffinity = { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, preference }] };
-    const { objects } = patched(renderApplication(this.name), { 'pod/web': { affinity: { nodeAffinity } } });
+    const { objects } = applyPatches(renderApplication(this.name), { 'pod/web': { affinity: { nodeAffinity } } });
     await this.#api.callOrThrow('POST', '/api/v1/namespaces', {
       body: { apiVersion: 'v1', kind: 'Namespace', metadata: { name: this.name } },
     });
@@ -88,7 +88,7 @@ export class Application {
       },
     });
     const isHealthy = async () => (await this.readClientLog(30)).match(/kubelab ok/g)?.length === 30;
-    await until(`the client of ${this.name} is healthy`, isHealthy, polling);
+    await until(`the client of ${this.name} is healthy`, isHealthy, pollOptions);
   }
 
   #create<T extends KubeObject>(body: T): Promise<unknown> {
@@ -116,13 +116,13 @@ export class Application {
     return [first, ...others];
   }
 
-  /** Waits until all replicas are ready, and the `replaced` pods are gone. */
-  async untilReady(replaced: readonly Pod[] = []): Promise<void> {
+  /** Waits until all replicas are ready, and the `replacedPods` pods are gone. */
+  async untilReady(replacedPods: readonly Pod[] = []): Promise<void> {
     const { spec } = (await this.#api.callOrThrow('GET', this.#deploymentPath)) as Deployment;
-    const isNew = (pod: Pod) => replaced.every(({ metadata }) => metadata.uid !== pod.metadata.uid);
+    const isNew = (pod: Pod) => replacedPods.every(({ metadata }) => metadata.uid !== pod.metadata.uid);
     const isComplete = (pods: Pod[]) =>
       pods.length === spec?.replicas && pods.every(isReady) && pods.every(isNew);
-    await until(`${this.name} is ready`, () => this.listPods().then(isComplete), polling);
+    await until(`${this.name} is ready`, () => this.listPods().then(isComplete), pollOptions);
   }
 
   async restart(): Promise<void> {

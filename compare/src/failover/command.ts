@@ -83,14 +83,14 @@ export async function compareFailover(args: string[], print: (...lines: string[]
       : defaultApplications;
   const faults = select(faultNames, values.only);
   const runsFolder = resolve(process.env.INIT_CWD ?? '', values.out);
-  const programs = sides.includes('kubernetes') ? await findBinaryFolder() : '';
+  const binaryFolder = sides.includes('kubernetes') ? await findBinaryFolder() : '';
   mkdirSync(runsFolder, { recursive: true });
   // Set in the child process that is spawned below. The child records one run in its empty network namespace.
   const { KUBELAB_COMPARE_SIDE } = process.env;
   if (KUBELAB_COMPARE_SIDE !== undefined && Object.keys(networkInterfaces()).length === 0) {
     const name = requireOneOf(sideNames, KUBELAB_COMPARE_SIDE);
     const runFile = join(runsFolder, `${name}-${Date.now()}.json`);
-    const side: Side = await (name === 'kubernetes' ? startKubernetes(programs) : startKubelab(proxyMode));
+    const side: Side = await (name === 'kubernetes' ? startKubernetes(binaryFolder) : startKubelab(proxyMode));
     process.once('SIGINT', () => side.stop().then(() => process.exit(130)));
     try {
       for await (const run of runFaults(side, applicationNames, faults)) {

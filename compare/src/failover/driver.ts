@@ -38,9 +38,9 @@ async function measureFault(testBed: TestBed, fault: FaultName): Promise<Row[]> 
   const rounds = await faultInjectors[fault](testBed);
   await Promise.all(applications.map((application) => application.untilReady()));
   const readyMs = Date.now();
-  const statesBefore = await Promise.all(applications.map(replicaStates));
+  const statesBefore = await Promise.all(applications.map(readReplicaStates));
   await sleep(observationMs[faultKinds[fault] === 'planned' ? 'planned' : 'failure']);
-  const statesAfter = await Promise.all(applications.map(replicaStates));
+  const statesAfter = await Promise.all(applications.map(readReplicaStates));
   return applications.map(({ name }, index) => ({
     application: name,
     fault,
@@ -52,6 +52,6 @@ async function measureFault(testBed: TestBed, fault: FaultName): Promise<Row[]> 
   }));
 }
 
-async function replicaStates(application: Application): Promise<string> {
+async function readReplicaStates(application: Application): Promise<string> {
   return (await application.listPods()).map((pod) => [pod.metadata.uid, restartsOf(pod), isReady(pod)]).join();
 }

@@ -5,7 +5,7 @@
 import type { Node, Pod } from '@kubelab/api';
 import { type Connection, patchTypes } from '@kubelab/e2e/connection';
 import { sleep, until } from '@kubelab/e2e/run';
-import { type Application, isReady, polling, restartsOf } from './application.js';
+import { type Application, isReady, pollOptions, restartsOf } from './application.js';
 import type { ActiveFault, FaultName, Round, Side } from './contract.js';
 
 /** Fixed durations make the error counts comparable for applications that do not recover. */
@@ -41,7 +41,7 @@ export const faultInjectors: Readonly<Record<FaultName, (testBed: TestBed) => Pr
       await until(
         `${application.name} restarts`,
         async () => (await application.listPods()).some(hasRestarted),
-        polling,
+        pollOptions,
       );
       return [{ fromMs, toMs: Date.now() }];
     }),
@@ -57,7 +57,7 @@ export const faultInjectors: Readonly<Record<FaultName, (testBed: TestBed) => Pr
   },
   'api-outage': async ({ side, api, applications }) => {
     const round = await healAfter(await side.stopApi(), durationsMs.api);
-    await until('the API responds', () => api.callOrThrow('GET', '/api/v1/nodes'), polling);
+    await until('the API responds', () => api.callOrThrow('GET', '/api/v1/nodes'), pollOptions);
     return applications.map(() => [round]);
   },
 };
@@ -113,8 +113,8 @@ async function evictVictims(application: Application): Promise<Round[]> {
     (attemptsLeft > 1 && sleep(evictionRetryMs).then(() => evict(pod, attemptsLeft - 1)));
   const pods = await application.victims();
   const fromMs = Date.now();
-  const results = await Promise.all(pods.map((pod) => evict(pod, evictionAttempts)));
-  await application.untilReady(pods.filter((_, index) => results[index]));
-  const blocked = results.includes(false) ? 'a disruption budget forbids an eviction' : undefined;
+  const wasEvicted = await Promise.all(pods.map((pod) => evict(pod, evictionAttempts)));
+  await application.untilReady(pods.filter((_, index) => wasEvicted[index]));
+  const blocked = wasEvicted.includes(false) ? 'a disruption budget forbids an eviction' : undefined;
   return [{ fromMs, toMs: Date.now(), blocked }];
 }

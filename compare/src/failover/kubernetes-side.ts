@@ -5,10 +5,10 @@ import type { ActiveFault, Side } from './contract.js';
 const ctr = 'ctr -n k8s.io';
 
 /**
- * Starts the real Kubernetes cluster of the failover comparison. `programs` contains kubelet and kube-proxy.
+ * Starts the real Kubernetes cluster of the failover comparison. `binaryFolder` contains kubelet and kube-proxy.
  */
-export async function startKubernetes(programs: string): Promise<Side> {
-  const { kubeconfig, plane, nodes, stop } = await startRealCluster(programs, {
+export async function startKubernetes(binaryFolder: string): Promise<Side> {
+  const { kubeconfig, controlPlane, nodes, stop } = await startRealCluster(binaryFolder, {
     nodeCount: 3,
     tuning: 'default',
   });
@@ -40,7 +40,7 @@ export async function startKubernetes(programs: string): Promise<Side> {
       return { fromMs, heal: () => heal().then(victim.boot) };
     },
     // The controllers stop too, as they would after losing their leader election lease.
-    stopApi: async () => ({ fromMs: Date.now(), heal: await plane.interrupt() }),
+    stopApi: async () => ({ fromMs: Date.now(), heal: await controlPlane.interrupt() }),
     stop,
   };
 }

@@ -19,7 +19,7 @@ interface Result extends Row {
   readonly recovery: number;
 }
 
-function resultOf({ side, logs }: Run, row: Row): Result {
+function evaluateRow({ side, logs }: Run, row: Row): Result {
   const { rounds, endMs } = row;
   const lines = (logs[row.application] ?? '').split('\n');
   const log = new ClientLog();
@@ -50,16 +50,16 @@ function resultOf({ side, logs }: Run, row: Row): Result {
   return { ...row, side, verdict: passes ? 'passed' : 'failed', errors: failed, recovery };
 }
 
-function findDifferences(reference: readonly Result[], kubelabResults: readonly Result[]): string[] {
+function findDifferences(kubernetesResults: readonly Result[], kubelabResults: readonly Result[]): string[] {
   const isInRange = (result: Result, metric: 'errors' | 'recovery') => {
-    const values = reference.map((referenceResult) => referenceResult[metric]);
+    const values = kubernetesResults.map((referenceResult) => referenceResult[metric]);
     const [min, max] = [Math.min(...values), Math.max(...values)];
     return (
       result[metric] >= Math.min(min * (1 - tolerance.fraction), min - tolerance[metric]) &&
       result[metric] <= Math.max(max * (1 + tolerance.fraction), max + tolerance[metric])
     );
   };
-  const matchesReference = ({ verdict }: Result) => reference.some((referenceResult) => referenceResult.verdict === verdict);
+  const matchesReference = ({ verdict }: Result) => kubernetesResults.some((referenceResult) => referenceResult.verdict === verdict);
   return [
     ...(kubelabResults.every(matchesReference) ? [] : ['verdict']),
     ...(['errors', 'recovery'] as const).filter(
@@ -68,7 +68,7 @@ function findDifferences(reference: readonly Result[], kubelabResults: readonly 
   ];
 }
 
-function range<K extends string>(results: readonly Record<K, number>[], metric: K): string {
+function formatRange<K extends string>(results: readonly Record<K, number>[], metric: K): string {
   const values = results.map((result) => result[metric]);
   const formatValue = (value: number) => (Number.isFinite(value) ? String(Number(value.toFixed(1))) : 'never');
   return values.length === 0
@@ -85,20 +85,20 @@ function formatVerdict(results: readonly Result[]): string {
 
 /** Returns a Markdown table and a summary. A row is compared only if both sides have it. */
 export function compareRuns(runs: readonly Run[]): { lines: string[]; differs: boolean } {
-  const results = runs.flatMap((run) => run.rows.map((row) => resultOf(run, row)));
+  const results = runs.flatMap((run) => run.rows.map((row) => evaluateRow(run, row)));
   if (results.length === 0) throw new Error('there are no saved runs');
   const keyOf = ({ fault, application }: Row) => `${fault} | ${application}`;
   const resultsOf = (side: SideName) => results.filter((result) => result.side === side);
   const rows = [...new Set(results.map(keyOf))].map((key) => {
-    const [reference = [], kubelabResults = []] = sideNames.map((side) =>
+    const [kubernetesResults = [], kubelabResults = []] = sideNames.map((side) =>
       resultsOf(side).filter((result) => keyOf(result) === key),
     );
     const differences =
-      reference.length > 0 && kubelabResults.length > 0 ? findDifferences(reference, kubelabResults) : undefined;
-    const cells = [reference, kubelabResults].flatMap((side) => [
+      kubernetesResults.length > 0 && kubelabResults.length > 0 ? findDifferences(kubernetesResults, kubelabResults) : undefined;
+    const cells = [kubernetesResults, kubelabResults].flatMap((side) => [
       formatVerdict(side),
-      range(side, 'errors'),
-      range(side, 'recovery'),
+      formatRange(side, 'errors'),
+      formatRange(side, 'recovery'),
     ]);
     return {
       differences,
@@ -114,7 +114,7 @@ export function compareRuns(runs: readonly Run[]): { lines: string[]; differs: b
     `|${' --- |'.repeat(9)}`,
     ...rows.map(({ line }) => line),
     '',
-    ...runs.map(({ side, rows }) => `A run of ${side}: load average ${range(rows, 'load')}`),
+    ...runs.map(({ side, rows }) => `A run of ${side}: load average ${formatRange(rows, 'load')}`),
     `Matches in ${differencesPerRow.length} compared rows: ${matchCounts.join(', ')}`,
   ];
   return { lines, differs: differencesPerRow.flat().length > 0 };

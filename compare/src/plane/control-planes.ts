@@ -51,7 +51,7 @@ export interface ControlPlane {
   readonly kubeconfig: string;
   readonly auditLog: string;
   /** Gives pod CIDRs of the range to nodes, until the returned function is called. */
-  allocatePodCidrs(range: string): Promise<() => unknown>;
+  allocatePodCidrs(podCidrRange: string): Promise<() => unknown>;
   stop(): Promise<void>;
 }
 
@@ -75,7 +75,7 @@ export async function startKubernetes(withGates: boolean): Promise<ControlPlane>
     connection: await Connection.open(plane.kubeconfig('admin')),
     kubeconfig: plane.kubeconfig('admin'),
     auditLog: join(plane.directory, 'audit.log'),
-    allocatePodCidrs: (range) => startNodeIpam(plane.kubeconfig('admin'), range),
+    allocatePodCidrs: (podCidrRange) => startNodeIpam(plane.kubeconfig('admin'), podCidrRange),
     stop: plane.stop,
   };
 }
@@ -84,14 +84,14 @@ export async function startKubernetes(withGates: boolean): Promise<ControlPlane>
  * Kubernetes reads the pod CIDR range from a startup flag, so the node IPAM controller runs in a second
  * kube-controller-manager.
  */
-async function startNodeIpam(kubeconfig: string, range: string): Promise<() => unknown> {
+async function startNodeIpam(kubeconfig: string, podCidrRange: string): Promise<() => unknown> {
   const flags = [
     `--kubeconfig=${kubeconfig}`,
     '--secure-port=0',
     '--leader-elect=false',
     '--controllers=node-ipam-controller',
     '--allocate-node-cidrs',
-    `--cluster-cidr=${range}`,
+    `--cluster-cidr=${podCidrRange}`,
   ];
   const child = spawn(await findKubernetesBinary('kube-controller-manager'), flags, { stdio: 'ignore' });
   const kill = () => child.kill('SIGKILL');

@@ -5,7 +5,7 @@ import { patchTypes } from '@kubelab/e2e/connection';
 import { type Kubelet, podStates } from '../contract.js';
 import type { Api } from './api.js';
 import type { Mirror } from './mirror.js';
-import { buildDefaultNode, buildNodeConditions, type PodReport, podStatus } from './statuses.js';
+import { buildDefaultNode, buildNodeConditions, type PodReport, buildPodStatus } from './statuses.js';
 
 /**
  * Like a real kubelet, the fake kubelet reacts more slowly than the controllers. The delay keeps the order of
@@ -127,7 +127,7 @@ export class ScriptedKubelet {
     void sleep(reactionDelayMs).then(() =>
       this.#enqueueForPod(object.metadata, async (pod) => {
         if (pod.metadata.uid !== object.metadata.uid || !this.#needsWork(pod)) return;
-        await (pod.metadata.deletionTimestamp === undefined ? this.#startPod(pod) : this.#remove(pod));
+        await (pod.metadata.deletionTimestamp === undefined ? this.#startPod(pod) : this.#removePod(pod));
       }),
     );
   }
@@ -159,7 +159,7 @@ export class ScriptedKubelet {
     return this.#reportPodStatus(pod, { state: 'ready' });
   }
 
-  async #remove(pod: Pod): Promise<void> {
+  async #removePod(pod: Pod): Promise<void> {
     const { uid, finalizers = [] } = pod.metadata;
     // Report a terminal phase first, because the Job controller removes its finalizer only from finished
     // pods.
@@ -173,7 +173,7 @@ export class ScriptedKubelet {
     this.#addressCount += 1;
     const address =
       pod.status?.podIP ?? `10.244.${(this.#addressCount >> 7) % 256}.${(this.#addressCount % 128) + 1}`;
-    const body = { status: podStatus(pod, report, address) };
+    const body = { status: buildPodStatus(pod, report, address) };
     await this.#api.sendOrThrow({ ...patchRequest, path: `${podPath(pod.metadata)}/status`, body }, staleCodes);
   }
 }

@@ -10,7 +10,7 @@ export interface PodReport {
 }
 
 const hostIP = '192.0.2.1';
-const phases = {
+const phaseByState = {
   pending: 'Pending',
   unready: 'Running',
   ready: 'Running',
@@ -56,7 +56,7 @@ export function buildDefaultNode(name: string): object {
 }
 
 /** Returns a strategic merge patch of the pod's status. */
-export function podStatus(pod: Pod, report: PodReport, podIP: string): object {
+export function buildPodStatus(pod: Pod, report: PodReport, podIP: string): object {
   const now = timestamp(Date.now());
   const isReady = report.state === 'ready';
   const buildCondition = (type: string, isTrue: boolean) => {
@@ -67,7 +67,7 @@ export function podStatus(pod: Pod, report: PodReport, podIP: string): object {
   const buildInitStatus = (container: Container) =>
     buildContainerStatus(container, container.restartPolicy === 'Always' ? report : { state: 'succeeded' }, now);
   return {
-    phase: phases[report.state],
+    phase: phaseByState[report.state],
     hostIP,
     hostIPs: [{ ip: hostIP }],
     ...(report.state === 'pending' ? {} : { podIP, podIPs: [{ ip: podIP }] }),

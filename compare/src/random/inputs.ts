@@ -10,7 +10,7 @@ import type { RandomChoice } from './pick.js';
 const inputCount = 150;
 const repeat = <T>(count: number, make: () => T) => Array.from({ length: count }, make);
 
-export function patchScript(pick: RandomChoice): string {
+export function generatePatchScript(pick: RandomChoice): string {
   const pickKey = () =>
     pick('a', 'b', 'none', 'a~1b', '~', '~0', '', '0', '1', '-', '-1', '-3', '-4', '3', '01', '+1');
   const pickPath = () =>
@@ -24,7 +24,7 @@ export function patchScript(pick: RandomChoice): string {
     from: pickPath(),
     value: pickValue(),
   });
-  const patch = () =>
+  const pickPatchStep = () =>
     pick(true, true, true, false)
       ? `JSON ${things}/a?dryRun=All ${JSON.stringify(repeat(pick(1, 1, 2), pickOperation))}`
       : `MERGE ${things}/a?dryRun=All ${JSON.stringify({ spec: { d: { [pick('a', 'b', 'list', 'map')]: pick(null, pickValue(), pickValue()) } } })}`;
@@ -32,7 +32,7 @@ export function patchScript(pick: RandomChoice): string {
     ${createCrd(version('v1', `d: {${freeFormSchema}}`))}
     POST ${things} {${thing('a')}, spec: {d: {a: 1, list: [1, 2, {a: 1}], map: {a: 1, a/b: 2, '~': a, b: null}}}}
     MERGE ${things}/a {metadata: {managedFields: [{}]}}
-    ${joinSteps(repeat(inputCount, patch))}`;
+    ${joinSteps(repeat(inputCount, pickPatchStep))}`;
 }
 
 export function selectorScript(pick: RandomChoice): string {
@@ -50,7 +50,7 @@ export function selectorScript(pick: RandomChoice): string {
     pickStrayCharacter() +
     pick('=', '==', '!=', '!=', '') +
     pickWord();
-  const query = () => {
+  const pickListStep = () => {
     const [parameterName, term] = pick<[string, () => string]>(
       ['labelSelector', pickLabelTerm],
       ['labelSelector', pickLabelTerm],
@@ -61,5 +61,5 @@ export function selectorScript(pick: RandomChoice): string {
   return `
     POST v1/secrets {metadata: {name: a, labels: {a: '1', b: ''}}, type: a}
     POST v1/secrets {metadata: {name: b, labels: {a: in, b: '2', a.io/c: a}}}
-    ${joinSteps(repeat(2 * inputCount, query))}`;
+    ${joinSteps(repeat(2 * inputCount, pickListStep))}`;
 }

@@ -132,14 +132,14 @@ const companions: readonly [Subject, ...Subject[]] = [
 export function randomOperations(pick: RandomChoice, length: number): Operation[] {
   const [mainWorkload, companion] = [pick(...workloads), pick(...companions)];
   const specChangerFor = (subject: Subject) => () =>
-    patch(subject.target, { spec: subject.makeSpecPatch(pick) }, 'strategic');
+    patchOperation(subject.target, { spec: subject.makeSpecPatch(pick) }, 'strategic');
   const changeMetadata = () => {
     const metadata = { [pick('labels', 'annotations')]: { team: pick('a', 'b', null) } };
-    return patch(pick(mainWorkload, companion).target, { metadata }, 'merge');
+    return patchOperation(pick(mainWorkload, companion).target, { metadata }, 'merge');
   };
-  const replace = () => {
+  const recreateObject = () => {
     const subject = pick(mainWorkload, companion);
-    return [remove(subject.target, pick('Background', 'Orphan')), createOperation(subject.makeObject(pick))];
+    return [deleteOperation(subject.target, pick('Background', 'Orphan')), createOperation(subject.makeObject(pick))];
   };
   const changePod = () => podOperation(pick('delete', 'unready', 'ready', 'succeeded', 'failed'));
   const operations = [createOperation(mainWorkload.makeObject(pick)), createOperation(companion.makeObject(pick))];
@@ -152,7 +152,7 @@ export function randomOperations(pick: RandomChoice, length: number): Operation[
       changePod,
       changePod,
       changeMetadata,
-      replace,
+      recreateObject,
     );
     operations.push(...[makeNextOperation()].flat());
   }
@@ -163,14 +163,14 @@ function createOperation(object: object): Operation {
   return { text: `create ${JSON.stringify(object)}`, run: (session) => session.create(object) };
 }
 
-function patch(target: string, body: object, type: PatchType): Operation {
+function patchOperation(target: string, body: object, type: PatchType): Operation {
   return {
     text: `patch ${target} ${JSON.stringify(body)}`,
     run: (session) => session.patch(target, body, type),
   };
 }
 
-function remove(target: string, propagationPolicy: string): Operation {
+function deleteOperation(target: string, propagationPolicy: string): Operation {
   return {
     text: `delete ${target} (${propagationPolicy})`,
     run: (session) => session.delete(target, { propagationPolicy }),

@@ -43,7 +43,7 @@ export function crdScript(pick: RandomChoice): ScriptMaker {
   const schemaFields = (name: string) =>
     `${name}: {type: string}, size: {type: integer}, tags: {type: array, items: {type: string}}`;
   const pickTarget = () => `$NS.io/${pick('v1', 'v2')}/things/${pick('a', 'b')}`;
-  const patch = () =>
+  const pickPatch = () =>
     pick(
       '{}',
       '{}',
@@ -51,15 +51,15 @@ export function crdScript(pick: RandomChoice): ScriptMaker {
       `{spec: {size: ${pick('1', '7', 'null')}}}`,
       `{spec: {tags: [b, ${pick('a', 'b')}]}}`,
     );
-  const pickWriteStep = () => `MERGE ${pickTarget()} ${patch()}`;
-  const property = () =>
+  const pickWriteStep = () => `MERGE ${pickTarget()} ${pickPatch()}`;
+  const pickProperty = () =>
     pick(
       `size, value: {type: integer, ${pick('', 'maximum: 3', 'default: 2', 'default: 9', 'x-kubernetes-validations: [{rule: self < 3}]')}}`,
       `tags, value: {type: array, items: {type: string}, ${pick('', 'maxItems: 1', 'x-kubernetes-list-type: set')}}`,
     );
   const pickSchemaChange = () =>
     patchCrd(
-      `{op: ${pick('add', 'add', 'add', 'remove')}, path: ${specPointer(pick(0, 1))}/properties/${property()}}`,
+      `{op: ${pick('add', 'add', 'add', 'remove')}, path: ${specPointer(pick(0, 1))}/properties/${pickProperty()}}`,
     );
   const forBothObjects = (step: (name: string) => string) => joinSteps(['a', 'b'].map(step));
   const migrationSteps = joinSteps([

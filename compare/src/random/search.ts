@@ -5,7 +5,7 @@ import { shrinkCandidates } from '@kubelab/checker';
 import type { Outcome } from '../comparison.js';
 import type { Scenario } from '../contract.js';
 import { scripted } from '../scenarios/api/script.js';
-import { patchScript, selectorScript } from './inputs.js';
+import { generatePatchScript, selectorScript } from './inputs.js';
 import { type Operation, randomOperations } from './operations.js';
 import { type RandomChoice, seededChoice } from './pick.js';
 import {
@@ -27,7 +27,7 @@ const triggerTimes = ['Endpoints', 'EndpointSlice'].flatMap((kind) => [
  * These fields and Events are not compared, because they depend on how many changes a controller handles in
  * one reconcile.
  */
-const random = ['Event.count', 'Event:NoPods', ...triggerTimes];
+const nondeterministic = ['Event.count', 'Event:NoPods', ...triggerTimes];
 
 /** The steps of one seed. */
 interface Sequence {
@@ -80,7 +80,7 @@ export const subjects: readonly [Subject, ...Subject[]] = [
   { name: 'webhooks', sequence: (pick) => scriptSequence(webhookScript(pick)) },
   { name: 'classes', isSerial: true, sequence: (pick) => scriptSequence(classScript(pick)) },
   { name: 'managers', sequence: (pick) => scriptSequence(managerScript(pick)) },
-  { name: 'patches', sequence: (pick) => fixedSequence(patchScript(pick)) },
+  { name: 'patches', sequence: (pick) => fixedSequence(generatePatchScript(pick)) },
   { name: 'selectors', sequence: (pick) => fixedSequence(selectorScript(pick)) },
 ];
 
@@ -119,7 +119,7 @@ function scenarioOf(name: string, operations: readonly Operation[]): Scenario {
     run: async (session) => {
       for (const [index, operation] of operations.entries()) {
         await operation.run(session);
-        await session.snapshot(`step ${index + 1}`, { random });
+        await session.snapshot(`step ${index + 1}`, { nondeterministic });
       }
     },
   };

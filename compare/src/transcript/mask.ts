@@ -6,7 +6,7 @@ const randomCharacter = '[bcdfghjklmnpqrstvwxz24-9]';
 const suffix = '*****';
 
 /** Texts that differ between two runs of Kubernetes, and their placeholders. */
-const randomTexts: readonly (readonly [RegExp, string])[] = [
+const maskRules: readonly (readonly [RegExp, string])[] = [
   [/-----BEGIN ([A-Z ]+)-----[^-]{100,}-----END [A-Z ]+-----\n?/g, '<$1>'],
   [/LS0tLS1CRUdJTi[\w+/=]{100,}/g, '<PEM in base64>'],
   [/eyJ[\w-]+\.[\w-]*\.[\w-]+|ZXlKaGJH[\w+/=]{100,}/g, '<token>'],
@@ -92,7 +92,7 @@ export class Mask {
     let maskedText = text
       .replace(timePattern, maskTime)
       .replace(/[a-z\d]{5,}/g, (word) => this.#placeholders.get(word) ?? word);
-    for (const [pattern, placeholder] of randomTexts) maskedText = maskedText.replace(pattern, placeholder);
+    for (const [pattern, placeholder] of maskRules) maskedText = maskedText.replace(pattern, placeholder);
     return maskedText;
   }
 
@@ -135,11 +135,11 @@ const limitRowPattern = /^ ?(Container|Pod|PersistentVolumeClaim)( {2}\S+){6}$/;
 
 /** Sorts neighbouring rows that kubectl has ordered by a random name, by time, or not at all. */
 function withRandomRowsSorted(lines: readonly string[]): string[] {
-  const result: string[] = [];
+  const sortedLines: string[] = [];
   const unorderedRows: string[] = [];
   for (const line of lines) {
     if (hasRandomName(line) || eventRowPattern.test(line) || limitRowPattern.test(line)) unorderedRows.push(line);
-    else result.push(...unorderedRows.splice(0).sort(), line);
+    else sortedLines.push(...unorderedRows.splice(0).sort(), line);
   }
-  return [...result, ...unorderedRows.sort()];
+  return [...sortedLines, ...unorderedRows.sort()];
 }

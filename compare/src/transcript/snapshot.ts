@@ -4,7 +4,7 @@ import { type Mask, sortedByContent } from './mask.js';
 /** An EndpointSlice's generation depends on how many pod changes the controller handles in one reconcile. */
 const alwaysIgnoredPaths = ['EndpointSlice.metadata.generation'];
 /** These fields of Warning Events are ignored, because the number of repeats depends on timing. */
-const repetitions = ['count', 'series', 'metadata.managedFields.fieldsV1.f:series'];
+const repeatCountFields = ['count', 'series', 'metadata.managedFields.fieldsV1.f:series'];
 /** Matches timing-dependent Warning Events, which are ignored: update conflicts and aggregated Events. */
 const transientWarning = /the object has been modified|^\(combined from similar events\)/;
 
@@ -15,19 +15,19 @@ const transientWarning = /the object has been modified|^\(combined from similar 
 export function snapshotOf(
   objects: readonly KubeObject[],
   mask: Mask,
-  random: readonly string[],
+  exclusions: readonly string[],
 ): Record<string, unknown> {
   const objectsByKey = new Map<string, unknown[]>();
   for (const object of objects) {
     const { kind } = object;
     const isWarning = kind === 'Event' && object.type === 'Warning';
-    if (random.includes(kind) || random.includes(`${kind}:${object.reason}`)) continue;
+    if (exclusions.includes(kind) || exclusions.includes(`${kind}:${object.reason}`)) continue;
     if (isWarning && transientWarning.test(String(object.message))) continue;
-    const ignoredPaths = [...alwaysIgnoredPaths, ...random]
+    const ignoredPaths = [...alwaysIgnoredPaths, ...exclusions]
       .filter((path) => path.startsWith(`${kind}.`))
       .map((path) => path.slice(kind.length + 1));
     const copy = structuredClone(object);
-    for (const path of isWarning ? [...ignoredPaths, ...repetitions] : ignoredPaths) remove(copy, path);
+    for (const path of isWarning ? [...ignoredPaths, ...repeatCountFields] : ignoredPaths) removeField(copy, path);
     const maskedObject = mask.maskValue(copy);
     const title = mask.maskText(titleOf(object));
     const group = objectsByKey.get(title) ?? [];
@@ -48,10 +48,10 @@ function titleOf({ kind, metadata, involvedObject, reason, message }: KubeObject
 }
 
 /** Deletes the field at a dotted path. A key in the path may itself contain dots, as annotation keys do. */
-function remove(value: unknown, path: string): void {
-  if (Array.isArray(value)) for (const item of value) remove(item, path);
+function removeField(value: unknown, path: string): void {
+  if (Array.isArray(value)) for (const item of value) removeField(item, path);
   if (!isObject(value)) return;
   delete value[path];
   for (const [name, inner] of Object.entries(value))
-    if (path.startsWith(`${name}.`)) remove(inner, path.slice(name.length + 1));
+    if (path.startsWith(`${name}.`)) removeField(inner, path.slice(name.length + 1));
 }

@@ -9,7 +9,7 @@ import { createCredentials } from '../webhook-server.js';
 const check = checkFactoryFor('api-machinery');
 
 /** An API server with one kind, whose objects are in memory. Each object records who created it. */
-const program = `const flunders = new Map();
+const apiServerSource = `const flunders = new Map();
 const { CERT: cert, KEY: key, GROUP: group, POD_IP } = process.env;
 const head = { apiVersion: group + '/v1', kind: 'Flunder' };
 const verbs = ['create', 'delete', 'deletecollection', 'get', 'list'];
@@ -45,7 +45,7 @@ async function startApiServer(lab: Lab, group: string): Promise<string> {
     container: {
       image: 'node:22-alpine',
       command: undefined,
-      args: ['-e', program],
+      args: ['-e', apiServerSource],
       env: env.map(([name, value]) => ({ name, value })),
       readinessProbe: { tcpSocket: { port: 8_443 }, periodSeconds: 1 },
     },

@@ -38,11 +38,11 @@ export const customResourceChecks: readonly Behaviour[] = [
     const { name } = (await installCrd(lab, [{ name: 'v1' }])).metadata;
     const subresource = { sub: 'status' };
     const withCondition = { status: { conditions: including({ type: testCondition.type }) } };
-    const put = (current: ApiObject) => {
+    const addCondition = (current: ApiObject) => {
       const status = propertiesOf(current.status);
       return { ...current, status: { ...status, conditions: [...listOf(status.conditions), testCondition] } };
     };
-    expect(await lab.replace(crds, name, put, subresource), withCondition);
+    expect(await lab.replace(crds, name, addCondition, subresource), withCondition);
     expect(await lab.read(crds, name, subresource), withCondition);
     const changedCondition = { ...testCondition, message: 'patched' };
     const type = 'json' as const;

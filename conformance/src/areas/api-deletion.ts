@@ -88,9 +88,9 @@ export const garbageCollectionChecks: readonly Behaviour[] = [
   check('pods that own each other in a ring go together', async (lab) => {
     const pods = [await createPod(lab, 'a'), await createPod(lab, 'b'), await createPod(lab, 'c')];
     for (const [index, { metadata }] of pods.entries()) {
-      const previous = pods[(index + 2) % 3];
-      if (previous !== undefined)
-        await lab.patch('pods', metadata.name, { metadata: { ownerReferences: [ownerReferenceTo(previous)] } });
+      const previousPod = pods[(index + 2) % 3];
+      if (previousPod !== undefined)
+        await lab.patch('pods', metadata.name, { metadata: { ownerReferences: [ownerReferenceTo(previousPod)] } });
     }
     await lab.remove('pods', 'a');
     await lab.untilList('pods', appSelector, []);
@@ -127,20 +127,20 @@ export const namespaceChecks: readonly Behaviour[] = [
   check('a namespace takes finalizers at /finalize', async (lab) => {
     const options = { sub: 'finalize' };
     const path = lab.path('namespaces', lab.id, options);
-    const put = async (change: (finalizers: string[]) => string[]) => {
+    const putFinalizers = async (change: (finalizers: string[]) => string[]) => {
       const current = await lab.read('namespaces');
       const finalizers = change((fieldAt(current, 'spec.finalizers') ?? []) as string[]);
       expect(await lab.request('PUT', path, { body: { ...current, spec: { finalizers } } }), {
         spec: { finalizers },
       });
     };
-    await put((finalizers) => [...finalizers, 'example.com/lab']);
-    await put((finalizers) => finalizers.filter((finalizer) => finalizer !== 'example.com/lab'));
+    await putFinalizers((finalizers) => [...finalizers, 'example.com/lab']);
+    await putFinalizers((finalizers) => finalizers.filter((finalizer) => finalizer !== 'example.com/lab'));
   }),
   check('a namespace is labelled by PUT', async (lab) => {
     const metadata = { labels: { step: 'put' } };
-    const put = (current: ApiObject) => ({ ...current, metadata: { ...current.metadata, ...metadata } });
-    expect(await lab.replace('namespaces', lab.id, put), { metadata });
+    const withLabels = (current: ApiObject) => ({ ...current, metadata: { ...current.metadata, ...metadata } });
+    expect(await lab.replace('namespaces', lab.id, withLabels), { metadata });
   }),
   check('a namespace is labelled by PATCH', async (lab) => {
     const change = { metadata: { labels: { step: 'patch' } } };
@@ -153,8 +153,8 @@ export const namespaceChecks: readonly Behaviour[] = [
     const change = { metadata: { annotations: { step: 'patch' } }, status: { conditions: [testCondition] } };
     expect(await lab.patch('namespaces', lab.id, change, options), change);
     const status = { phase: 'Active', conditions: [{ ...testCondition, status: 'False' }] };
-    const put = (current: ApiObject) => ({ ...current, status });
-    expect(await lab.replace('namespaces', lab.id, put, options), { status });
+    const withStatus = (current: ApiObject) => ({ ...current, status });
+    expect(await lab.replace('namespaces', lab.id, withStatus, options), { status });
   }),
   check('a namespace that is made again has no pods', (lab) =>
     checkNamespaceEmptied(lab, 'pods', {

@@ -126,13 +126,13 @@ export const discoveryChecks: readonly Behaviour[] = [
       );
     const pages = await listPages(lab, 'podtemplates', 17);
     const [firstPage] = pages;
-    let remaining = names.length;
+    let remainingCount = names.length;
     for (const { items, metadata } of pages) {
-      remaining -= items.length;
-      expect(items.length, Math.min(17, items.length + remaining), 'items of a chunk');
+      remainingCount -= items.length;
+      expect(items.length, Math.min(17, items.length + remainingCount), 'items of a chunk');
       expect(metadata, {
         resourceVersion: firstPage?.metadata.resourceVersion,
-        remainingItemCount: remaining || absent,
+        remainingItemCount: remainingCount || absent,
       });
     }
     const listedNames = pages.flatMap(({ items }) => items.map(({ metadata }) => metadata.name));

@@ -9,7 +9,7 @@ import type { Manifest } from '../thing.js';
 
 const check = checkFactoryFor('api-machinery');
 
-const rule = { apiGroups: ['apps'], apiVersions: ['v1'], operations: ['CREATE'], resources: ['deployments'] };
+const deploymentCreateRule = { apiGroups: ['apps'], apiVersions: ['v1'], operations: ['CREATE'], resources: ['deployments'] };
 
 function makeDeployment(name: string, replicas: number): Manifest {
   const { spec } = workload('web', { replicas }, { schedulerName: 'none' });
@@ -21,7 +21,7 @@ async function installPolicy(lab: Lab, kind: 'mutating' | 'validating', spec: ob
   const { id } = lab;
   const matchResources = { namespaceSelector: { matchLabels: { lab: id } } };
   await lab.create(`${kind}admissionpolicies`, {
-    spec: { matchConstraints: { resourceRules: [rule] }, failurePolicy: 'Fail', ...spec },
+    spec: { matchConstraints: { resourceRules: [deploymentCreateRule] }, failurePolicy: 'Fail', ...spec },
   });
   await lab.create(`${kind}admissionpolicybindings`, {
     spec: {
@@ -100,7 +100,7 @@ const matchConditionChecks = webhookKinds.flatMap((kind) => [
   }),
 ]);
 
-export const policies: readonly Behaviour[] = [
+export const policyChecks: readonly Behaviour[] = [
   ...matchConditionChecks,
   check('a policy validates with variables', async (lab) => {
     await installPolicy(lab, 'validating', {

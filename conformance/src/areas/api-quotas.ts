@@ -68,7 +68,7 @@ async function checkScopes(
 
 const burstableResources = { resources: { requests: { cpu: '100m', memory: '10Mi' } } };
 
-export const quotas: readonly Behaviour[] = [
+export const quotaChecks: readonly Behaviour[] = [
   check('a quota counts ConfigMaps', async (lab) => {
     await lab.until('configmaps', 'kube-root-ca.crt', {});
     await checkCounted(lab, 'configmaps', 'configmaps');
@@ -100,18 +100,18 @@ export const quotas: readonly Behaviour[] = [
       [`requests.${extendedResource}`]: '3',
     });
     await untilUsed(lab, { pods: '0' });
-    const resources = (cpu: string) => ({
+    const withResources = (cpu: string) => ({
       resources: { requests: { cpu, memory: '60Mi', [extendedResource]: '2' }, limits: { [extendedResource]: '2' } },
     });
-    await lab.create('pods', unscheduledPod('fits', resources('300m')));
+    await lab.create('pods', unscheduledPod('fits', withResources('300m')));
     await untilUsed(lab, {
       pods: '1',
       'requests.cpu': '300m',
       'requests.memory': '60Mi',
       [`requests.${extendedResource}`]: '2',
     });
-    await lab.expectRejected(403, /exceeded quota/, lab.create('pods', unscheduledPod('more', resources('300m'))));
-    const raiseCpuRequest = (pod: object) => ({ ...pod, spec: unscheduledPod('fits', resources('400m')).spec });
+    await lab.expectRejected(403, /exceeded quota/, lab.create('pods', unscheduledPod('more', withResources('300m'))));
+    const raiseCpuRequest = (pod: object) => ({ ...pod, spec: unscheduledPod('fits', withResources('400m')).spec });
     await lab.expectRejected(422, /./, lab.replace('pods', 'fits', raiseCpuRequest));
     await lab.remove('pods', 'fits');
     await untilUsed(lab, {
@@ -174,8 +174,8 @@ export const quotas: readonly Behaviour[] = [
       status,
       spec: { hard: { pods: '5' } },
     });
-    const put = (object: object) => ({ ...object, status });
-    expect(await lab.replace('resourcequotas', 'quota', put, subresource), {
+    const withStatus = (object: object) => ({ ...object, status });
+    expect(await lab.replace('resourcequotas', 'quota', withStatus, subresource), {
       status,
       spec: { hard: { pods: '5' } },
     });

@@ -43,7 +43,7 @@ async function untilWebhookApplies(lab: Lab, kind: HookKind, shouldApply: boolea
   }, `${kind} webhooks`);
 }
 
-const perKind = (['mutating', 'validating'] as const).flatMap((kind) => {
+const configurationChecks = (['mutating', 'validating'] as const).flatMap((kind) => {
   const plural = `${kind}webhookconfigurations`;
   return [
     check(`ten ${kind} configurations are listed and deleted by label`, async (lab) => {
@@ -357,7 +357,7 @@ const conversionChecks: readonly Behaviour[] = [
 ];
 
 export const webhooks: readonly Behaviour[] = [
-  ...perKind,
+  ...configurationChecks,
   ...denialChecks,
   ...mutationChecks,
   ...conversionChecks,

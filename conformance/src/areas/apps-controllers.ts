@@ -35,7 +35,7 @@ function stepEnvPatch(value: string): object {
   return { containers: [{ name: 'main', env: [{ name: 'STEP', value }] }] };
 }
 
-function replicationController(replicas: number, podSpec: object = unscheduled): Manifest {
+function makeController(replicas: number, podSpec: object = unscheduled): Manifest {
   return {
     metadata: { name: 'web' },
     spec: { replicas, selector: { app: 'web' }, template: template('web', podSpec) },
@@ -47,28 +47,28 @@ async function checkScale(lab: Lab, plural: string): Promise<void> {
   const subresource = { sub: 'scale' };
   const scale = { apiVersion: 'autoscaling/v1', kind: 'Scale', spec: { replicas: 1 } };
   expect(await lab.read(plural, 'web', subresource), scale);
-  const put = (current: ApiObject) => ({ ...current, spec: { replicas: 2 } });
-  expect(await lab.replace(plural, 'web', put, subresource), { spec: { replicas: 2 } });
+  const withTwoReplicas = (current: ApiObject) => ({ ...current, spec: { replicas: 2 } });
+  expect(await lab.replace(plural, 'web', withTwoReplicas, subresource), { spec: { replicas: 2 } });
   await lab.until(plural, 'web', { spec: { replicas: 2 }, status: { replicas: 2 } });
   expect(await lab.patch(plural, 'web', { spec: { replicas: 3 } }, subresource), { spec: { replicas: 3 } });
   await lab.until(plural, 'web', { spec: { replicas: 3 }, status: { replicas: 3 } });
 }
 
 /** A pod with the controller's labels is adopted; a pod that loses them is released and replaced. */
-async function checkAdoption(lab: Lab, plural: string, manifest: Manifest, releases: boolean): Promise<void> {
+async function checkAdoption(lab: Lab, plural: string, manifest: Manifest, shouldCheckRelease: boolean): Promise<void> {
   const spec = { ...unscheduled, terminationGracePeriodSeconds: 0, containers: [idleContainer] };
   await lab.create('pods', { metadata: { name: 'orphan', labels: { app: 'web' } }, spec });
   const { metadata } = await lab.create(plural, manifest);
   const ownedPod = { metadata: { ownerReferences: [{ uid: metadata.uid, controller: true }] } };
   await lab.until('pods', 'orphan', ownedPod);
   await lab.untilList('pods', 'app=web', hasLength(1));
-  if (!releases) return;
+  if (!shouldCheckRelease) return;
   await lab.patch('pods', 'orphan', { metadata: { labels: { app: 'other' } } });
   await lab.until('pods', 'orphan', { metadata: { ownerReferences: absent } });
   await lab.untilList('pods', 'app=web', [ownedPod]);
 }
 
-export const replicas: readonly Behaviour[] = [
+export const replicaChecks: readonly Behaviour[] = [
   check('Deployments are scaled at /scale', async (lab) => {
     await createWorkload(lab, 'deployments', { replicas: 1 }, unscheduled);
     await checkScale(lab, 'deployments');
@@ -78,7 +78,7 @@ export const replicas: readonly Behaviour[] = [
     await checkScale(lab, 'replicasets');
   }),
   check('ReplicationControllers are scaled at /scale', async (lab) => {
-    await lab.create('replicationcontrollers', replicationController(1));
+    await lab.create('replicationcontrollers', makeController(1));
     await checkScale(lab, 'replicationcontrollers');
   }),
   check('StatefulSets are scaled at /scale', async (lab) => {
@@ -95,10 +95,10 @@ export const replicas: readonly Behaviour[] = [
     ),
   ),
   check('ReplicationControllers adopt pods', (lab) =>
-    checkAdoption(lab, 'replicationcontrollers', replicationController(1), false),
+    checkAdoption(lab, 'replicationcontrollers', makeController(1), false),
   ),
   check('ReplicationControllers release pods', (lab) =>
-    checkAdoption(lab, 'replicationcontrollers', replicationController(1), true),
+    checkAdoption(lab, 'replicationcontrollers', makeController(1), true),
   ),
   check('ReplicaSets take a patch of replicas, labels and template', async (lab) => {
     await createWorkload(lab, 'replicasets', { replicas: 1 }, unscheduled);
@@ -116,7 +116,7 @@ export const replicas: readonly Behaviour[] = [
     'ReplicationControllers live from creation to deletion',
     async (lab) => {
       const watch = await lab.watch('replicationcontrollers');
-      await lab.create('replicationcontrollers', replicationController(1, {}));
+      await lab.create('replicationcontrollers', makeController(1, {}));
       await watch.until({ type: 'ADDED' });
       await watch.until({ object: { status: { readyReplicas: 1 } } });
       const change = { metadata: { labels: { lab: lab.id } } };

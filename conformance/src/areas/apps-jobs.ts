@@ -131,11 +131,11 @@ export const jobChecks: readonly Behaviour[] = [
     });
     const change = { metadata: { labels: { step: 'patched' } } };
     expect(await lab.patch('jobs', 'job', change), change);
-    const put = (current: ApiObject) => ({
+    const resumeJob = (current: ApiObject) => ({
       ...current,
       spec: { ...propertiesOf(current.spec), suspend: false },
     });
-    await lab.replace('jobs', 'job', put);
+    await lab.replace('jobs', 'job', resumeJob);
     await untilJobStatus(lab, { active: 1 });
     expect((await lab.listAll('jobs', { labelSelector: `lab=${lab.id}` })).items.length, 1);
     await lab.removeAll('jobs', `lab=${lab.id}`, { propagationPolicy: 'Background' });

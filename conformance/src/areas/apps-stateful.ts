@@ -191,11 +191,11 @@ const budgetChecks: readonly Behaviour[] = [
     await lab.until('poddisruptionbudgets', 'budget', { status: { observedGeneration: 1 } });
     const disruptedPods = { pod: '2026-01-02T03:04:05Z' };
     const subresource = { sub: 'status' };
-    const put = (current: ApiObject) => ({
+    const withDisruptedPods = (current: ApiObject) => ({
       ...current,
       status: { ...propertiesOf(current.status), disruptedPods },
     });
-    expect(await lab.replace('poddisruptionbudgets', 'budget', put, subresource), {
+    expect(await lab.replace('poddisruptionbudgets', 'budget', withDisruptedPods, subresource), {
       status: { disruptedPods },
     });
     const patch = { status: { disruptedPods: null } };

@@ -29,7 +29,7 @@ function decodeJwtPart(token: string, index: number): unknown {
   return JSON.parse(Buffer.from(token.split('.')[index] ?? '', 'base64url').toString());
 }
 
-async function review(lab: Lab, group: string, plural: string, body: object): Promise<unknown> {
+async function postReview(lab: Lab, group: string, plural: string, body: object): Promise<unknown> {
   return lab.request('POST', `/apis/${group}.k8s.io/v1/${plural}`, { body });
 }
 
@@ -57,9 +57,9 @@ async function checkCsrSubresources(lab: Lab): Promise<void> {
     expect(await lab.patch(plural, lab.id, change, { sub }), withAnnotation(sub), `PATCH of /${sub}`);
     const expectedStatus = { status: { conditions: including({ type }) } };
     expect(await lab.read(plural, lab.id), expectedStatus, `after PATCH of /${sub}`);
-    const put = sub === 'approval' ? 'Approved' : 'StatusUpdate';
-    const response = await lab.replace(plural, lab.id, withCondition(put), { sub });
-    expect(response, { status: { conditions: including({ type: put }) } }, `PUT of /${sub}`);
+    const putConditionType = sub === 'approval' ? 'Approved' : 'StatusUpdate';
+    const response = await lab.replace(plural, lab.id, withCondition(putConditionType), { sub });
+    expect(response, { status: { conditions: including({ type: putConditionType }) } }, `PUT of /${sub}`);
   }
   await lab.removeAll(plural, `lab=${lab.id}`);
   await watch.until({ type: 'DELETED' });
@@ -114,11 +114,11 @@ export const authChecks: readonly Behaviour[] = [
     }
   }),
   check('a token is authenticated by a TokenReview', async (lab) => {
-    const reviewed = await review(lab, 'authentication', 'tokenreviews', {
+    const tokenReview = await postReview(lab, 'authentication', 'tokenreviews', {
       spec: { token: await requestToken(lab) },
     });
     const username = `system:serviceaccount:${lab.id}:default`;
-    expect(reviewed, { status: { authenticated: true, user: { username } } });
+    expect(tokenReview, { status: { authenticated: true, user: { username } } });
   }),
   check("every namespace has the cluster's certificate, and gets it back", async (lab) => {
     const name = 'kube-root-ca.crt';
@@ -177,7 +177,7 @@ export const authChecks: readonly Behaviour[] = [
       const isExpected = (value: unknown) => Boolean(fieldAt(value, 'status.allowed')) === isAllowed;
       const path = `/apis/authorization.k8s.io/v1/namespaces/${lab.id}/localsubjectaccessreviews`;
       await lab.wait(async () => {
-        const clusterReview = await review(lab, 'authorization', 'subjectaccessreviews', { spec: body.spec });
+        const clusterReview = await postReview(lab, 'authorization', 'subjectaccessreviews', { spec: body.spec });
         const localReview = await lab.request('POST', path, { body });
         return isExpected(clusterReview) && isExpected(localReview) ? undefined : `${resource}: not ${formatValue(expectedReview)}`;
       }, 'the reviews');

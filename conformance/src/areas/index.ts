@@ -4,11 +4,11 @@ import { customResourceChecks, strictness } from './api-custom-resources.js';
 import { garbageCollectionChecks, namespaceChecks } from './api-deletion.js';
 import { discoveryChecks } from './api-discovery.js';
 import { openApiChecks } from './api-openapi.js';
-import { policies } from './api-policies.js';
-import { quotas } from './api-quotas.js';
+import { policyChecks } from './api-policies.js';
+import { quotaChecks } from './api-quotas.js';
 import { watches } from './api-watches.js';
 import { webhooks } from './api-webhooks.js';
-import { daemonSetChecks, deploymentChecks, replicas } from './apps-controllers.js';
+import { daemonSetChecks, deploymentChecks, replicaChecks } from './apps-controllers.js';
 import { cronJobChecks, jobChecks } from './apps-jobs.js';
 import { statefulAppChecks } from './apps-stateful.js';
 import { authChecks } from './auth.js';
@@ -33,10 +33,10 @@ const unsortedChecks: readonly Behaviour[] = [
   ...openApiChecks,
   ...garbageCollectionChecks,
   ...namespaceChecks,
-  ...quotas,
-  ...policies,
+  ...quotaChecks,
+  ...policyChecks,
   ...webhooks,
-  ...replicas,
+  ...replicaChecks,
   ...deploymentChecks,
   ...daemonSetChecks,
   ...statefulAppChecks,

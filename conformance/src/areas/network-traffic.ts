@@ -6,7 +6,7 @@ import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, including } from '../match.js';
 import { runInPod, startPod, untilRunning } from '../pods.js';
 import type { ApiObject } from '../thing.js';
-import { respondingNames, createService, startServer, untilEndpoints, untilResponds } from './network.js';
+import { collectResponders, createService, startServer, untilEndpoints, untilResponds } from './network.js';
 
 const baseCheck = checkFactoryFor('network');
 const checkOnNodes = (title: string, run: (lab: Lab) => Promise<void>) =>
@@ -19,9 +19,9 @@ const udpEchoScript = `const socket = require('dgram').createSocket('udp4');
 socket.on('message', (_, from) => socket.send(process.env.NAME, from.port, from.address));
 socket.bind(8080, process.env.POD_IP, () => console.log('listens'));`;
 
-async function startEcho(lab: Lab, name: string, spec: object, port: object = {}): Promise<ApiObject> {
+async function startEcho(lab: Lab, name: string, spec: object, portFields: object = {}): Promise<ApiObject> {
   const env = [{ name: 'NAME', value: name }];
-  const ports = [{ containerPort: 8_080, protocol: 'UDP', ...port }];
+  const ports = [{ containerPort: 8_080, protocol: 'UDP', ...portFields }];
   await startPod(lab, {
     name,
     spec,
@@ -45,7 +45,7 @@ setTimeout(end, 5000, 'nothing');`;
   return (await runInPod(lab, [], { name: clientName, container, spec })).trim();
 }
 
-async function readyNodes(lab: Lab): Promise<ApiObject[]> {
+async function listReadyNodes(lab: Lab): Promise<ApiObject[]> {
   const { items } = await lab.list('nodes');
   return items.filter(
     ({ spec, status }) =>
@@ -61,10 +61,10 @@ function internalIpOf(node: ApiObject | undefined): string {
 }
 
 /** Checks that a client pod on the first node reaches a pod on every node. */
-async function reachesEveryNode(lab: Lab, protocol: 'HTTP' | 'UDP', extraClientSpec: object): Promise<void> {
-  const nodes = (await readyNodes(lab)).slice(0, 3);
+async function checkReachesEveryNode(lab: Lab, protocol: 'HTTP' | 'UDP', extraClientSpec: object): Promise<void> {
+  const nodes = (await listReadyNodes(lab)).slice(0, 3);
   const clientSpec = { nodeName: nodes[0]?.metadata.name, ...extraClientSpec };
-  const reaches = async ({ metadata }: ApiObject, index: number) => {
+  const checkNode = async ({ metadata }: ApiObject, index: number) => {
     const [name, clientName, spec] = [`server-${index}`, `client-${index}`, { nodeName: metadata.name }];
     if (protocol === 'UDP') {
       const ip = fieldAt(await startEcho(lab, name, spec), 'status.podIP');
@@ -74,13 +74,13 @@ async function reachesEveryNode(lab: Lab, protocol: 'HTTP' | 'UDP', extraClientS
       await untilResponds(lab, `http://${ip}:8080/`, new RegExp(`^${name} `), clientName, clientSpec);
     }
   };
-  await Promise.all(nodes.map(reaches));
+  await Promise.all(nodes.map(checkNode));
 }
 
 const hostNetwork = { hostNetwork: true };
 
 async function checkSharedHostPort(lab: Lab): Promise<void> {
-  const [firstNode] = await readyNodes(lab);
+  const [firstNode] = await listReadyNodes(lab);
   const spec = { nodeName: firstNode?.metadata.name };
   const hostPort = 54_323;
   const address = internalIpOf(firstNode);
@@ -101,13 +101,13 @@ async function checkSharedHostPort(lab: Lab): Promise<void> {
 
 /** Checks a Service that serves both TCP and UDP on port 80. */
 async function checkTcpAndUdp(lab: Lab): Promise<void> {
-  const port = (protocol: string) => ({
+  const makeServicePort = (protocol: string) => ({
     name: protocol.toLowerCase(),
     protocol,
     port: 80,
     targetPort: 8_080,
   });
-  const webService = await createService(lab, { selector: { app: 'both' }, ports: [port('TCP'), port('UDP')] });
+  const webService = await createService(lab, { selector: { app: 'both' }, ports: [makeServicePort('TCP'), makeServicePort('UDP')] });
   await startPod(lab, {
     name: 'both',
     container: {
@@ -126,7 +126,7 @@ async function checkTcpAndUdp(lab: Lab): Promise<void> {
     untilResponds(lab, `http://${to}/`, /^both/, 'second-client'),
   ]);
   expect(datagram, 'both');
-  await lab.patch('services', 'web', { spec: { ports: [port('TCP')] } });
+  await lab.patch('services', 'web', { spec: { ports: [makeServicePort('TCP')] } });
   await lab.sleep(1_000);
   expect(await queryUdp(lab, 'third-client', to), 'nothing', 'without the port for datagrams');
   await untilResponds(lab, `http://${to}/`, /^both/, 'fourth-client');
@@ -163,35 +163,35 @@ async function checkNodePorts(lab: Lab): Promise<void> {
   await Promise.all([startServer(lab, 'one'), startServer(lab, 'two')]);
   await untilEndpoints(lab, [{ addresses: [{}, {}] }]);
   const port = fieldAt(webService, 'spec.ports.0.nodePort');
-  const nodes = await readyNodes(lab);
-  const requested = nodes
+  const nodes = await listReadyNodes(lab);
+  const requests = nodes
     .slice(0, 3)
     .map((node, index) =>
       untilResponds(lab, `http://${internalIpOf(node)}:${port}/`, /^(one|two) /, `client-${index}`),
     );
-  await Promise.all(requested);
+  await Promise.all(requests);
   const firstNodeAddress = `${internalIpOf(nodes[0])}:${port}`;
-  expect((await respondingNames(lab, firstNodeAddress, 'kept')).size, 1, 'pods with affinity');
+  expect((await collectResponders(lab, firstNodeAddress, 'kept')).size, 1, 'pods with affinity');
   await lab.patch('services', 'web', { spec: { sessionAffinity: 'None' } });
   await lab.sleep(1_000);
-  expect((await respondingNames(lab, firstNodeAddress, 'spread')).size, 2, 'pods without affinity');
+  expect((await collectResponders(lab, firstNodeAddress, 'spread')).size, 2, 'pods without affinity');
 }
 
 export const traffic: readonly Behaviour[] = [
   checkFactoryFor('architecture')(
     'two nodes take pods',
     async (lab) => {
-      expect((await readyNodes(lab)).length, (count: number) => count >= 2);
+      expect((await listReadyNodes(lab)).length, (count: number) => count >= 2);
     },
     { needs: ['nodes'] },
   ),
-  checkOnNodes('pods reach those of every node by HTTP', (lab) => reachesEveryNode(lab, 'HTTP', {})),
-  checkOnNodes('pods reach those of every node by UDP', (lab) => reachesEveryNode(lab, 'UDP', {})),
+  checkOnNodes('pods reach those of every node by HTTP', (lab) => checkReachesEveryNode(lab, 'HTTP', {})),
+  checkOnNodes('pods reach those of every node by UDP', (lab) => checkReachesEveryNode(lab, 'UDP', {})),
   checkOnNodes('nodes reach the pods of every node by HTTP', (lab) =>
-    reachesEveryNode(lab, 'HTTP', hostNetwork),
+    checkReachesEveryNode(lab, 'HTTP', hostNetwork),
   ),
   checkOnNodes('nodes reach the pods of every node by UDP', (lab) =>
-    reachesEveryNode(lab, 'UDP', hostNetwork),
+    checkReachesEveryNode(lab, 'UDP', hostNetwork),
   ),
   checkOnNodes('one hostPort serves a pod for each address and protocol', checkSharedHostPort),
   checkOnNodes('a port of a Service takes connections and datagrams', checkTcpAndUdp),

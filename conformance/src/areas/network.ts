@@ -281,7 +281,7 @@ const traffic: readonly Behaviour[] = [
  * Sends twelve requests from one pod to a Service with two pods, and returns the names of the pods that
  * responded.
  */
-export async function respondingNames(lab: Lab, address: unknown, name: string): Promise<Set<string>> {
+export async function collectResponders(lab: Lab, address: unknown, name: string): Promise<Set<string>> {
   const script = `(async () => { for (let count = 0; count < 12; count += 1)
   console.log((await (await fetch(process.argv[1], { headers: { connection: 'close' } })).text()).split(' ')[0]); })()`;
   const args = ['-e', script, `http://${address}/`];
@@ -299,16 +299,16 @@ const sessionAffinityCheck = checkOnNodes('a Service keeps a client at one pod w
   await Promise.all([startServer(lab, 'one'), startServer(lab, 'two')]);
   await untilEndpoints(lab, [{ addresses: [{}, {}] }]);
   await lab.sleep(1_000);
-  expect((await respondingNames(lab, address, 'kept')).size, 1, 'pods with affinity');
+  expect((await collectResponders(lab, address, 'kept')).size, 1, 'pods with affinity');
   await lab.patch('services', 'web', { spec: { sessionAffinity: 'None' } });
   await lab.sleep(1_000);
-  expect((await respondingNames(lab, address, 'spread')).size, 2, 'pods without affinity');
+  expect((await collectResponders(lab, address, 'spread')).size, 2, 'pods without affinity');
 });
 
 async function checkTypeChange(lab: Lab, initialSpec: object, to: object, pattern: object): Promise<void> {
   await createService(lab, { ...initialSpec, selector: { app: 'none' } });
-  const put = (current: ApiObject) => ({ ...current, spec: { ...propertiesOf(current.spec), ...to } });
-  expect(await lab.replace('services', 'web', put), { spec: pattern });
+  const applyChange = (current: ApiObject) => ({ ...current, spec: { ...propertiesOf(current.spec), ...to } });
+  expect(await lab.replace('services', 'web', applyChange), { spec: pattern });
 }
 
 const externalNameSpec = { type: 'ExternalName', externalName: 'example.com' };
@@ -318,12 +318,12 @@ const serviceChecks: readonly Behaviour[] = [
   check('Services take a load balancer and conditions at /status', async (lab) => {
     await createService(lab, { type: 'LoadBalancer' });
     await checkStatus(lab, 'services', 'web', { loadBalancer: { ingress: [{ ip: '203.0.113.1' }] } });
-    const put = (current: ApiObject) => ({
+    const applyChange = (current: ApiObject) => ({
       ...current,
       status: { ...propertiesOf(current.status), conditions: [testCondition] },
     });
     const expectedPattern = { status: { conditions: [{ type: testCondition.type }] } };
-    expect(await lab.replace('services', 'web', put, { sub: 'status' }), expectedPattern);
+    expect(await lab.replace('services', 'web', applyChange, { sub: 'status' }), expectedPattern);
   }),
   check('Endpoints are deleted together by label', (lab) => checkDeleteCollection(lab, sample('endpoints'))),
   check('a Service gives its address back for an external name', (lab) =>
@@ -395,11 +395,11 @@ const dnsChecks: readonly Behaviour[] = [
     await createService(lab, { type: 'ExternalName', externalName: 'kubernetes.default.svc.cluster.local' });
     const name = `web.${lab.id}.svc.cluster.local`;
     await untilResolves(lab, name, /kubernetes\.default/, 'alias');
-    const put = (current: ApiObject) => ({
+    const applyChange = (current: ApiObject) => ({
       ...current,
       spec: { ...propertiesOf(current.spec), type: 'ClusterIP', externalName: '', ports: [{ port: 80 }] },
     });
-    const ip = String(fieldAt(await lab.replace('services', 'web', put), 'spec.clusterIP'));
+    const ip = String(fieldAt(await lab.replace('services', 'web', applyChange), 'spec.clusterIP'));
     await untilResolves(lab, name, new RegExp(ip.replaceAll('.', '\\.')), 'address');
   }),
   ...(['hostname', 'subdomain'] as const).map((part) =>

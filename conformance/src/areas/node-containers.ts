@@ -50,9 +50,9 @@ const envSourceChecks: readonly Behaviour[] = sources.flatMap(({ plural, ref, ke
     check(`all variables come from ${noun}`, async (lab) => {
       await createSource(lab, { color: 'red', size: 'big' });
       const { envFrom } = envFromSource(ref) as { envFrom: object[] };
-      const prefixed = envFromSource(ref, 'p_') as { envFrom: object[] };
+      const prefixedSource = envFromSource(ref, 'p_') as { envFrom: object[] };
       const expectedLines = ['color=red', 'size=big', 'p_color=red', 'p_size=big'];
-      await expectEnv(lab, { envFrom: [...envFrom, ...prefixed.envFrom] }, expectedLines);
+      await expectEnv(lab, { envFrom: [...envFrom, ...prefixedSource.envFrom] }, expectedLines);
     }),
     baseCheck(
       `a prefix of variables from ${noun} can be odd`,

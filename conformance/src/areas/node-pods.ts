@@ -29,11 +29,11 @@ const podApiChecks: readonly Behaviour[] = [
   }),
   check('a pod is selected by its new label', async (lab) => {
     await createUnscheduledPod(lab);
-    const put = (current: ApiObject) => ({
+    const relabel = (current: ApiObject) => ({
       ...current,
       metadata: { ...current.metadata, labels: { time: 'later' } },
     });
-    await lab.replace('pods', 'pod', put);
+    await lab.replace('pods', 'pod', relabel);
     expect((await lab.list('pods', { labelSelector: 'time=later' })).items, [{}]);
   }),
   check('pods are deleted together by label', async (lab) => {
@@ -104,7 +104,7 @@ const generationChecks: readonly Behaviour[] = [
   ),
 ];
 
-const runtimeClasses: readonly Behaviour[] = [
+const runtimeClassChecks: readonly Behaviour[] = [
   check('a pod with a deleted RuntimeClass is refused', async (lab) => {
     await lab.create('runtimeclasses', { handler: 'lab' });
     await lab.remove('runtimeclasses');
@@ -183,7 +183,7 @@ const evictionChecks: readonly Behaviour[] = [
   }),
 ];
 
-const restarts = (test: (count: number) => boolean) => ({
+const restartCountMatching = (test: (count: number) => boolean) => ({
   status: { containerStatuses: [{ restartCount: test }] },
 });
 const fastProbe = { periodSeconds: 1, failureThreshold: 1, timeoutSeconds: 5 };
@@ -195,7 +195,7 @@ async function expectNoRestart(lab: Lab, name = 'pod'): Promise<void> {
   await lab.sleep(watchedMs);
   expect(
     await lab.read('pods', name),
-    restarts((count) => count === 0),
+    restartCountMatching((count) => count === 0),
   );
 }
 
@@ -205,7 +205,7 @@ function startUntilRestarted(lab: Lab, container: object, count = 1): Promise<Ap
     lab.until(
       'pods',
       'pod',
-      restarts((found) => found >= count),
+      restartCountMatching((found) => found >= count),
       55_000,
     ),
   );
@@ -222,7 +222,7 @@ const serverWithStartupProbe = (probe: object, script: string) => ({
   ...probedServer(probe, script),
   startupProbe: { ...probe, periodSeconds: 1, failureThreshold: 60 },
 });
-const respondsWith = (code: number) =>
+const httpServerScript = (code: number) =>
   `require('http').createServer((q, a) => { a.statusCode = ${code}; a.end() }).listen(8080)`;
 
 /** Responds to every call with a `HealthCheckResponse` that says SERVING (grpc.health.v1). */
@@ -232,17 +232,17 @@ const grpcServerScript = `require('http2').createServer().on('stream', (stream) 
   stream.end(Buffer.from([0, 0, 0, 0, 2, 8, 1]));
 }).listen(8080)`;
 
-const probes: readonly Behaviour[] = [
+const probeChecks: readonly Behaviour[] = [
   checkOnNodes('a good HTTP probe restarts nothing', async (lab) => {
-    await startPod(lab, { container: serverWithStartupProbe({ httpGet: { port: 8_080 } }, respondsWith(200)) });
+    await startPod(lab, { container: serverWithStartupProbe({ httpGet: { port: 8_080 } }, httpServerScript(200)) });
     await expectNoRestart(lab);
   }),
   checkOnNodes('a bad HTTP probe restarts the container', async (lab) => {
-    await startUntilRestarted(lab, probedServer({ httpGet: { port: 8_080 } }, respondsWith(500)));
+    await startUntilRestarted(lab, probedServer({ httpGet: { port: 8_080 } }, httpServerScript(500)));
   }),
   checkOnNodes('a good TCP probe restarts nothing, whatever HTTP says', async (lab) => {
     await startPod(lab, {
-      container: serverWithStartupProbe({ tcpSocket: { port: 8_080 } }, respondsWith(500)),
+      container: serverWithStartupProbe({ tcpSocket: { port: 8_080 } }, httpServerScript(500)),
     });
     await expectNoRestart(lab);
   }),
@@ -251,7 +251,7 @@ const probes: readonly Behaviour[] = [
     await expectNoRestart(lab);
   }),
   checkOnNodes('a gRPC probe without a server restarts the container', async (lab) => {
-    await startUntilRestarted(lab, probedServer({ grpc: { port: 2_333 } }, respondsWith(200)));
+    await startUntilRestarted(lab, probedServer({ grpc: { port: 2_333 } }, httpServerScript(200)));
   }),
   checkOnNodes('a good command as a probe restarts nothing', async (lab) => {
     const livenessProbe = { ...fastProbe, exec: { command: ['true'] } };
@@ -364,12 +364,12 @@ async function checkResize(
   await lab.until('pods', 'pod', { status });
 }
 
-const resize = (title: string, run: (lab: Lab) => Promise<void>) =>
+const resizeCheck = (title: string, run: (lab: Lab) => Promise<void>) =>
   baseCheck(title, run, { needs: ['nodes'], since: 35 });
 const subresource = { sub: 'resize' };
 
-const resizes: readonly Behaviour[] = [
-  resize('a running container is resized', (lab) =>
+const resizeChecks: readonly Behaviour[] = [
+  resizeCheck('a running container is resized', (lab) =>
     checkResize(
       lab,
       (resources) =>
@@ -382,7 +382,7 @@ const resizes: readonly Behaviour[] = [
       '20m',
     ),
   ),
-  resize('the status shows a resize that changes nothing for the kernel', (lab) =>
+  resizeCheck('the status shows a resize that changes nothing for the kernel', (lab) =>
     checkResize(
       lab,
       (resources) =>
@@ -395,7 +395,7 @@ const resizes: readonly Behaviour[] = [
       '1m',
     ),
   ),
-  resize('a running container is resized by PUT', (lab) =>
+  resizeCheck('a running container is resized by PUT', (lab) =>
     checkResize(
       lab,
       (resources) =>
@@ -463,10 +463,10 @@ const otherChecks: readonly Behaviour[] = [
 export const pods: readonly Behaviour[] = [
   ...podApiChecks,
   ...generationChecks,
-  ...runtimeClasses,
+  ...runtimeClassChecks,
   ...evictionChecks,
-  ...probes,
+  ...probeChecks,
   ...hookChecks,
-  ...resizes,
+  ...resizeChecks,
   ...otherChecks,
 ];

@@ -105,7 +105,7 @@ function withHostPort(hostIP?: string): object {
 
 export const scheduling: readonly Behaviour[] = [
   check('a LimitRange sets defaults and refuses the rest', async (lab) => {
-    const range = (maxCpu: string) => ({
+    const limitRangeSpec = (maxCpu: string) => ({
       limits: [
         {
           type: 'Container',
@@ -116,7 +116,7 @@ export const scheduling: readonly Behaviour[] = [
         },
       ],
     });
-    await lab.create('limitranges', { spec: range('1') });
+    await lab.create('limitranges', { spec: limitRangeSpec('1') });
     await lab.wait(async () => {
       const pod = await createUnscheduledPod(lab, { name: `try-${Date.now()}` });
       return fieldAt(pod, 'spec.containers.0.resources.requests.cpu') === '100m' ? undefined : 'has no defaults';
@@ -133,7 +133,7 @@ export const scheduling: readonly Behaviour[] = [
       /maximum cpu usage/,
       createUnscheduledPod(lab, { name: 'large', container: withCpu('2') }),
     );
-    await lab.replace('limitranges', lab.id, (current) => ({ ...current, spec: range('3') }));
+    await lab.replace('limitranges', lab.id, (current) => ({ ...current, spec: limitRangeSpec('3') }));
     await lab.wait(async () => {
       await createUnscheduledPod(lab, { name: 'larger', container: withCpu('2') });
       return undefined;
@@ -165,7 +165,7 @@ export const scheduling: readonly Behaviour[] = [
   check('preemption evicts no more pods than needed', async (lab) => {
     const resourceName = 'example.com/place';
     await createTestNode(lab, { [resourceName]: '5' });
-    const requesting = (count: string) => ({
+    const withRequest = (count: string) => ({
       resources: { requests: { [resourceName]: count }, limits: { [resourceName]: count } },
     });
     const requestsByPriority = { 1: '2', 2: '1', 3: '1' };
@@ -173,7 +173,7 @@ export const scheduling: readonly Behaviour[] = [
       const priorityClassName = await createPriorityClass(lab, Number(value));
       await startPod(lab, {
         name: `of-${value}`,
-        container: requesting(count),
+        container: withRequest(count),
         spec: onTestNode(lab, { priorityClassName }),
       });
       await lab.until('pods', `of-${value}`, scheduled);
@@ -181,7 +181,7 @@ export const scheduling: readonly Behaviour[] = [
     const priorityClassName = await createPriorityClass(lab, 4);
     await startPod(lab, {
       name: 'of-4',
-      container: requesting('4'),
+      container: withRequest('4'),
       spec: onTestNode(lab, { priorityClassName }),
     });
     await lab.until('pods', 'of-4', scheduled);
@@ -192,8 +192,8 @@ export const scheduling: readonly Behaviour[] = [
     await lab.create('priorityclasses', { value: 7, description: 'first' });
     const withDescription = (description: string) => ({ value: 7, description });
     expect(await lab.patch('priorityclasses', lab.id, { description: 'second' }), withDescription('second'));
-    const put = (current: object) => ({ ...current, description: 'third' });
-    expect(await lab.replace('priorityclasses', lab.id, put), withDescription('third'));
+    const changeDescription = (current: object) => ({ ...current, description: 'third' });
+    expect(await lab.replace('priorityclasses', lab.id, changeDescription), withDescription('third'));
     await lab.expectRejected(422, /value/, lab.patch('priorityclasses', lab.id, { value: 8 }));
   }),
   check('a pod takes the place of the least important one', async (lab) => {

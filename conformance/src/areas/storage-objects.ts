@@ -64,7 +64,7 @@ export const storageObjects: readonly Behaviour[] = [
     const subresource = { sub: 'status' };
     const attachedStatus = (value: boolean) => ({ status: { attached: value } });
     expect(await lab.patch('volumeattachments', lab.id, attachedStatus(true), subresource), attachedStatus(true));
-    const put = (current: object) => ({ ...current, ...attachedStatus(false) });
-    expect(await lab.replace('volumeattachments', lab.id, put, subresource), attachedStatus(false));
+    const markDetached = (current: object) => ({ ...current, ...attachedStatus(false) });
+    expect(await lab.replace('volumeattachments', lab.id, markDetached, subresource), attachedStatus(false));
   }),
 ];

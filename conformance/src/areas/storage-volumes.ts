@@ -59,17 +59,17 @@ const volumeTypes: readonly VolumeType[] = [
   {
     title: 'a projected ConfigMap',
     plural: 'configmaps',
-    volume: (name, fields = {}) => projected('configMap', name, fields),
+    volume: (name, fields = {}) => projectedVolume('configMap', name, fields),
   },
   {
     title: 'a projected Secret',
     plural: 'secrets',
-    volume: (name, fields = {}) => projected('secret', name, fields),
+    volume: (name, fields = {}) => projectedVolume('secret', name, fields),
   },
 ];
 
 /** In a projected volume, defaultMode is set on the volume, and the other fields on the source. */
-function projected(source: string, name: string, { defaultMode, ...fields }: SourceFields) {
+function projectedVolume(source: string, name: string, { defaultMode, ...fields }: SourceFields) {
   return {
     projected: {
       sources: [{ [source]: { name, ...fields } }],
@@ -108,7 +108,7 @@ async function startWithVolumes(lab: Lab, volumes: object[], extraFields: object
 
 const nestedPathItems = { items: [{ key: 'color', path: 'deep/er/hue' }] };
 
-const perKind: readonly Behaviour[] = volumeTypes.flatMap(({ title, plural, volume }) => {
+const volumeTypeChecks: readonly Behaviour[] = volumeTypes.flatMap(({ title, plural, volume }) => {
   const createSettings = (lab: Lab) => lab.create(plural, settingsManifest(plural, { color: 'red', size: 'big' }));
   const checkAsNonRoot = (lab: Lab, fields: SourceFields, path: string) =>
     createSettings(lab).then(async () => {
@@ -365,7 +365,7 @@ const subPaths: readonly Behaviour[] = [
   }),
   check('a projected file is mounted by subPath', async (lab) => {
     await lab.create('configmaps', settingsManifest('configmaps', { color: 'red' }));
-    await checkSubPath(lab, projected('configMap', 'settings', {}), 'color', 'red');
+    await checkSubPath(lab, projectedVolume('configMap', 'settings', {}), 'color', 'red');
   }),
 ];
 
@@ -487,7 +487,7 @@ const otherChecks: readonly Behaviour[] = [
 ];
 
 export const volumes: readonly Behaviour[] = [
-  ...perKind,
+  ...volumeTypeChecks,
   ...downwardApiChecks,
   ...emptyDirChecks,
   ...subPaths,

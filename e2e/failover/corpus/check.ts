@@ -9,7 +9,7 @@ import { stringify } from 'yaml';
 import { type TestCluster, testCluster } from '../../src/cluster.js';
 import { kubelabEntry, scratchFolder } from '../../src/failover.js';
 import { run, sleep } from '../../src/run.js';
-import { renderApplication, type Mistake, patched, writeScenario } from './corpus.js';
+import { renderApplication, type Mistake, applyPatches, writeScenario } from './corpus.js';
 
 const poolKey = 'kubelab.test/pool';
 const clientKey = 'kubelab.dev/client';
@@ -57,11 +57,11 @@ function scopeOf({ row }: Trial): 'pod' | 'drain' | 'node' | 'cluster' {
 
 /** `reportsFolder` is a folder in which to save the scenarios and their reports. */
 export async function checkCorpus(t: Test, mistakes: readonly Mistake[], reportsFolder?: string): Promise<void> {
-  const pairs = mistakes.flatMap((mistake): Trial[] => [
+  const pairedTrials = mistakes.flatMap((mistake): Trial[] => [
     { name: mistake.name, row: mistake.row, mistake },
     { name: mistake.twin, row: mistake.row },
   ]);
-  const trials = [...new Map(pairs.map((trial) => [idOf(trial), trial])).values()];
+  const trials = [...new Map(pairedTrials.map((trial) => [idOf(trial), trial])).values()];
   const withScope = (scope: ReturnType<typeof scopeOf>) => trials.filter((trial) => scopeOf(trial) === scope);
   const scratch = await scratchFolder(t);
   const cluster = await startCluster(t, scratch);
@@ -75,7 +75,7 @@ export async function checkCorpus(t: Test, mistakes: readonly Mistake[], reports
   }));
   writeFileSync(namespacesFile, stringify({ apiVersion: 'v1', kind: 'List', items }));
   await cluster.kubelab('kubectl', 'create', '-f', namespacesFile);
-  const runIn = async (pool: string, queue: Iterable<Trial>) => {
+  const runTrialsIn = async (pool: string, queue: Iterable<Trial>) => {
     for (const trial of queue)
       await checkTrial(t, trial, { cluster, pool, folder: join(reportsFolder ?? scratch, idOf(trial)) });
   };
@@ -84,15 +84,15 @@ export async function checkCorpus(t: Test, mistakes: readonly Mistake[], reports
   await Promise.all([
     ...podTrials
       .slice(0, podTrialsMax)
-      .map((_, index) => sleep(index * staggerMs).then(() => runIn('main', podQueue))),
-    runIn('second', withScope('drain')),
+      .map((_, index) => sleep(index * staggerMs).then(() => runTrialsIn('main', podQueue))),
+    runTrialsIn('second', withScope('drain')),
   ]);
   // A strict test starts only while all nodes respond, so the two pools must start their node-failure trials
   // at the same time.
   const nodeTrials = withScope('node');
   while (nodeTrials.length > 0)
-    await Promise.all([runIn('main', nodeTrials.splice(0, 1)), runIn('second', nodeTrials.splice(0, 1))]);
-  await runIn('main', withScope('cluster'));
+    await Promise.all([runTrialsIn('main', nodeTrials.splice(0, 1)), runTrialsIn('second', nodeTrials.splice(0, 1))]);
+  await runTrialsIn('main', withScope('cluster'));
 }
 
 async function startCluster(t: Test, folder: string): Promise<TestCluster> {
@@ -123,7 +123,7 @@ async function checkTrial(
 ): Promise<void> {
   const { name, row, mistake } = trial;
   const placement = { scenario: { namespace: idOf(trial) }, 'pod/*': { nodeSelector: { [poolKey]: pool } } };
-  const scenarioFile = writeScenario(patched(renderApplication(name), placement), folder);
+  const scenarioFile = writeScenario(applyPatches(renderApplication(name), placement), folder);
   const reportFolder = join(folder, 'report');
   const args = ['--data', cluster.dataDirectory, 'scenario', 'run', scenarioFile, '--only', row, '--report', reportFolder];
   const { code, stdout, stderr } = await run(process.execPath, [kubelabEntry, ...args], {
@@ -133,16 +133,16 @@ async function checkTrial(
   writeFileSync(join(folder, 'output.txt'), output);
   if (!t.equal(code, mistake ? 1 : 0, `${name} ${mistake ? 'fails' : 'passes'} ${row}`, { output })) return;
   const { cases }: { cases: ReportedRow[] } = JSON.parse(readFileSync(join(reportFolder, 'report.json'), 'utf8'));
-  const result = cases.find(({ id }) => id === row);
-  t.equal(result?.verdict, mistake ? 'failed' : 'passed', `${name}: the verdict in the report`);
+  const reportedRow = cases.find(({ id }) => id === row);
+  t.equal(reportedRow?.verdict, mistake ? 'failed' : 'passed', `${name}: the verdict in the report`);
   if (mistake === undefined) return;
   t.ok(
-    result?.violations.some(({ rule }) => rule === mistake.rule),
+    reportedRow?.violations.some(({ rule }) => rule === mistake.rule),
     `${name} breaks ${mistake.rule}`,
     { output },
   );
   t.ok(
-    result?.causes?.some(({ id }) => id === mistake.cause),
+    reportedRow?.causes?.some(({ id }) => id === mistake.cause),
     `${name} has the cause ${mistake.cause}`,
     { output },
   );

@@ -37,7 +37,7 @@ export interface Application {
 
 const corpusFolder = fileURLToPath(new URL('../../../failover/corpus', import.meta.url));
 const readCorpusFile = (...path: string[]) => readFileSync(join(corpusFolder, ...path), 'utf8');
-const programs = (...names: string[]) => names.map((name) => [name, readCorpusFile('programs', name)] as const);
+const readPrograms = (...names: string[]) => names.map((name) => [name, readCorpusFile('programs', name)] as const);
 const baseApplications: Readonly<Record<string, { tiers?: string[]; patch?: Patch }>> = parse(readCorpusFile('bases.yaml'), {
   merge: true,
 });
@@ -53,12 +53,12 @@ export const mistakes: readonly Mistake[] = readdirSync(join(corpusFolder, 'mist
 export function renderApplication(name: string): Application {
   const mistake = mistakes.find((known) => known.name === name);
   if (mistake !== undefined)
-    return patched(patched(renderApplication(mistake.twin), mistake.patch), {
+    return applyPatches(applyPatches(renderApplication(mistake.twin), mistake.patch), {
       scenario: { title: mistake.title },
     });
   if (baseApplications[name] === undefined) throw new Error(`the corpus has no application '${name}'`);
   const { tiers = ['web'], patch = {} } = baseApplications[name];
-  const data = Object.fromEntries(programs('request.mjs', 'serve.mjs', 'server.mjs', 'store.mjs'));
+  const data = Object.fromEntries(readPrograms('request.mjs', 'serve.mjs', 'server.mjs', 'store.mjs'));
   const objects = [
     { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'programs' }, data },
     ...tiers.flatMap((tier) =>
@@ -73,11 +73,11 @@ export function renderApplication(name: string): Application {
     client: { http: 'http://web/', rate: 10, timeout: '2s' },
     timeout: '75s',
   };
-  return patched({ scenario, objects }, patch);
+  return applyPatches({ scenario, objects }, patch);
 }
 
 /** `pod/*` patches the pods of all tiers. */
-export function patched(application: Application, { scenario = {}, ...patches }: Patch): Application {
+export function applyPatches(application: Application, { scenario = {}, ...patches }: Patch): Application {
   return {
     scenario: mergePatch(application.scenario, scenario),
     objects: Object.entries(patches).reduce(patchObjects, application.objects),
@@ -112,7 +112,7 @@ export function writeScenario({ scenario, objects }: Application, directory: str
   const files = [
     ['failover.yaml', stringify(scenario)],
     ['app.yaml', objects.map((object) => stringify(object, { lineWidth: 0 })).join('---\n')],
-    ...programs('client.mjs', 'request.mjs'),
+    ...readPrograms('client.mjs', 'request.mjs'),
   ] as const;
   mkdirSync(directory, { recursive: true });
   for (const [name, text] of files) writeFileSync(join(directory, name), text);

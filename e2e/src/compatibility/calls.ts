@@ -10,7 +10,7 @@ export interface CompatibilityCall extends JsonSelection {
   /** The route is a WebSocket, and `body` is the first frame. */
   readonly isWebSocket?: true;
   /** A regular expression with the `g` flag that selects the plain text that scripts depend on. */
-  readonly prints?: RegExp;
+  readonly textPattern?: RegExp;
   /** The call is repeated until its output matches, because the cluster needs time to reach that state. */
   readonly repeatUntil?: RegExp;
   /** The call changes the cluster, or its result cannot change, so it is never repeated. */
@@ -52,11 +52,11 @@ export const compatibilityCalls: readonly CompatibilityCall[] = [
     values: /\.(name|kind|state|role|ready)$/,
     scales: { '.components[].memoryBytes': 5e6 },
   },
-  { line: 'which leader', prints: wholeOutput },
-  { line: 'which active scheduler', prints: wholeOutput },
-  { line: 'which dns', prints: wholeOutput },
-  { line: 'env', prints: /^export \w+=/gm },
-  { line: 'env etcdctl', prints: /^export \w+=/gm },
+  { line: 'which leader', textPattern: wholeOutput },
+  { line: 'which active scheduler', textPattern: wholeOutput },
+  { line: 'which dns', textPattern: wholeOutput },
+  { line: 'env', textPattern: /^export \w+=/gm },
+  { line: 'env etcdctl', textPattern: /^export \w+=/gm },
   { line: 'kill no-such-component' },
   { line: 'trace apply -f objects.yaml -o json', runsOnce: true, skip: spanDetails },
   { line: 'kubectl apply -f broken.yaml', runsOnce: true },
@@ -156,7 +156,7 @@ export const compatibilityCalls: readonly CompatibilityCall[] = [
     body: {},
     skip: /\.report/,
   },
-  ...componentsWithMetrics.map((name) => ({ line: `metrics ${name}`, prints: metricNames })),
+  ...componentsWithMetrics.map((name) => ({ line: `metrics ${name}`, textPattern: metricNames })),
   { line: 'scenario run broken.yaml' },
   { line: 'scenario run failover.yaml --report DATA/report', runsOnce: true },
   {
@@ -172,8 +172,8 @@ export const compatibilityCalls: readonly CompatibilityCall[] = [
       '.cases[].timeline[].latencyMaxMs': 10,
     },
   },
-  { line: 'DATA/report/junit.xml', runsOnce: true, prints: /<\w+|\b(tests|failures|name)="[^"]*"/g },
-  { line: 'DATA/report/client-steps.log', runsOnce: true, prints: /(?<=^\S+Z )kubelab \w+ ms=/gm },
+  { line: 'DATA/report/junit.xml', runsOnce: true, textPattern: /<\w+|\b(tests|failures|name)="[^"]*"/g },
+  { line: 'DATA/report/client-steps.log', runsOnce: true, textPattern: /(?<=^\S+Z )kubelab \w+ ms=/gm },
   { line: 'DATA/report/report.html', runsOnce: true },
   { line: 'trace record DATA/trace.ndjson --duration 3s', runsOnce: true, isSlow: true },
   {

@@ -23,15 +23,15 @@ export function importFrom(checkout: string, path: string) {
   return import(pathToFileURL(join(checkout, path)).href);
 }
 
-export function releaseFolders(): string[] {
-  const releases = join(fixturesFolder, 'releases');
-  return readdirSync(releases).map((release) => join(releases, release));
+export function listReleaseFolders(): string[] {
+  const releasesFolder = join(fixturesFolder, 'releases');
+  return readdirSync(releasesFolder).map((release) => join(releasesFolder, release));
 }
 
 /** Returns the facts of all recorded releases. */
-export function recordedFacts(file: 'declared.json' | 'observed.json'): Facts {
+export function readRecordedFacts(file: 'declared.json' | 'observed.json'): Facts {
   const mergedFacts: Facts = {};
-  for (const folder of releaseFolders()) {
+  for (const folder of listReleaseFolders()) {
     const release: Facts = JSON.parse(readFileSync(join(folder, file), 'utf8'));
     for (const [subject, facts] of Object.entries(release))
       mergedFacts[subject] = [...(mergedFacts[subject] ?? []), ...facts];
@@ -39,8 +39,8 @@ export function recordedFacts(file: 'declared.json' | 'observed.json'): Facts {
   return mergedFacts;
 }
 
-export function findLostFacts(recorded: readonly string[] = [], currentFacts: readonly string[] = []): string[] {
-  return recorded.filter((fact) => !currentFacts.includes(fact));
+export function findLostFacts(releasedFacts: readonly string[] = [], currentFacts: readonly string[] = []): string[] {
+  return releasedFacts.filter((fact) => !currentFacts.includes(fact));
 }
 
 export interface JsonSelection {

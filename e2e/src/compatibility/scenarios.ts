@@ -20,7 +20,7 @@ export async function scenarioFacts(checkout: string): Promise<Facts> {
     const { cases, client, objects, ...test } = await parseExample(example);
     const [container] = client.template.spec.containers;
     const program = container.image === 'kubelab/probe' ? JSON.parse(container.args[0]) : container;
-    const results = valueFacts({
+    const exampleFacts = valueFacts({
       ...test,
       objects: objects.length,
       client: { ...client, template: program },
@@ -29,13 +29,13 @@ export async function scenarioFacts(checkout: string): Promise<Facts> {
       // Record all limit names as one fact, so that adding a default limit counts as a breaking change: it
       // could fail a user's passing test.
       const limited = Object.keys(limits).sort().join();
-      results.push(...valueFacts({ [name]: { limited, limits, durationMs, target } }));
+      exampleFacts.push(...valueFacts({ [name]: { limited, limits, durationMs, target } }));
     }
-    facts[`test ${JSON.stringify(example)}`] = results;
+    facts[`test ${JSON.stringify(example)}`] = exampleFacts;
   }
-  const parsed = (await parseExample({ steps })).cases[0].scenario.steps;
+  const parsedSteps = (await parseExample({ steps })).cases[0].scenario.steps;
   for (const [index, step] of steps.entries())
-    facts[`step ${JSON.stringify(step)}`] = valueFacts(parsed[index]);
+    facts[`step ${JSON.stringify(step)}`] = valueFacts(parsedSteps[index]);
   return facts;
 }
 

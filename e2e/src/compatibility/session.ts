@@ -14,7 +14,7 @@ import { fixturesFolder, jsonFacts, findLostFacts } from './facts.js';
 
 const port = 28_343;
 const settleMs = 30_000;
-const retryMs = 500;
+const retryDelayMs = 500;
 
 interface Output {
   readonly outcome: string;
@@ -39,8 +39,8 @@ export async function withSession<T>(checkout: string, work: (session: Session) 
     const requestRoute = await signIn(cluster);
     const runCommand = async ({ line }: CompatibilityCall) => {
       const args = line.split(' ').map((word) => word.replace('DATA', cluster.dataDirectory));
-      const program = [join(checkout, 'dist/kubelab.mjs'), '--data', cluster.dataDirectory];
-      const { code, stdout } = await run(process.execPath, [...program, ...args], {
+      const cliArgs = [join(checkout, 'dist/kubelab.mjs'), '--data', cluster.dataDirectory];
+      const { code, stdout } = await run(process.execPath, [...cliArgs, ...args], {
         cwd: fixturesFolder,
         // Under npm, the CLI resolves paths against this variable.
         env: { INIT_CWD: fixturesFolder },
@@ -48,7 +48,7 @@ export async function withSession<T>(checkout: string, work: (session: Session) 
       });
       return { outcome: `exit code ${code}`, text: stdout, isJson: line.endsWith('-o json') };
     };
-    const perform = async (call: CompatibilityCall): Promise<Output> => {
+    const performCall = async (call: CompatibilityCall): Promise<Output> => {
       if (call.line.startsWith('/')) return requestRoute(call);
       if (!call.line.startsWith('DATA/')) return runCommand(call);
       const text = await readFile(call.line.replace('DATA', cluster.dataDirectory), 'utf8');
@@ -57,17 +57,17 @@ export async function withSession<T>(checkout: string, work: (session: Session) 
     const observe: Session['observe'] = async (call, expectedFacts) => {
       const deadlineMs = performance.now() + settleMs;
       for (;;) {
-        const { outcome, text, isJson } = await perform(call);
+        const { outcome, text, isJson } = await performCall(call);
         const fieldFacts = isJson ? jsonFacts(parseOutput(text), call) : [];
-        const printed = [...new Set(call.prints && text.match(call.prints))].sort();
-        const facts = [outcome, ...fieldFacts, ...printed.map((match) => `prints ${match}`)];
+        const textMatches = [...new Set(call.textPattern && text.match(call.textPattern))].sort();
+        const facts = [outcome, ...fieldFacts, ...textMatches.map((match) => `prints ${match}`)];
         const isSettled = (call.repeatUntil?.test(text) ?? true) && findLostFacts(expectedFacts, facts).length === 0;
         if (isSettled || call.runsOnce) return facts;
         if (performance.now() > deadlineMs) {
           if (expectedFacts === undefined) throw new Error(`'${call.line}' never printed ${call.repeatUntil}:\n${text}`);
           return facts;
         }
-        await sleep(retryMs);
+        await sleep(retryDelayMs);
       }
     };
     return await work({ cluster, observe });

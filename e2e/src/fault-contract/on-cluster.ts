@@ -114,7 +114,7 @@ export async function checkRow(
   });
   let id = '';
   let injectedAtMs = 0;
-  const [directView, proxied] = await observeFault(row, {
+  const [directView, serviceView] = await observeFault(row, {
     clientCommand: [
       kubectl.path,
       `--kubeconfig=${kubeconfig}`,
@@ -141,8 +141,8 @@ export async function checkRow(
   });
   t.strictSame(directView, row.peer, `${pod}: at the pod's address`);
   // A new connection to a Service depends on whether the endpoint has been removed yet.
-  if (proxied !== undefined)
-    t.strictSame({ ...proxied, fresh: row.peer.fresh }, row.peer, `${pod}: through a Service`);
+  if (serviceView !== undefined)
+    t.strictSame({ ...serviceView, fresh: row.peer.fresh }, row.peer, `${pod}: through a Service`);
 }
 
 async function probesMatch(kubectl: Kubectl, row: ContractRow): Promise<boolean> {
@@ -197,11 +197,11 @@ export async function checkMeasuredFaults(t: Test, cluster: FaultCluster): Promi
       `200 kB take ${Math.round(timeMs)} ms at 100 kB/s, with a second fault`,
     );
   }
-  const reachApi = () => Promise.all(['measured', 'client'].map((pod) => runPeerIn(pod, 'api')));
+  const probeApi = () => Promise.all(['measured', 'client'].map((pod) => runPeerIn(pod, 'api')));
   t.strictSame(
-    await withFault('isolate server=measured --from api', reachApi),
+    await withFault('isolate server=measured --from api', probeApi),
     ['silent', 'works'],
     'only the isolated pod cannot reach the API',
   );
-  t.strictSame(await reachApi(), ['works', 'works']);
+  t.strictSame(await probeApi(), ['works', 'works']);
 }

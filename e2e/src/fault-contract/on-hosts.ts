@@ -52,14 +52,14 @@ export async function observeOnHosts(row: ContractRow): Promise<PeerView | undef
     await shell(router, 'echo 1 >/proc/sys/net/ipv4/ip_forward');
     const server = await startProcess(...(await attachHost(router, 'server')));
     const { router: routerAction, server: signal, reboots } = row.onHosts;
-    const route = () => shell(router, routerAction === undefined ? ':' : routerCommands[routerAction]);
+    const applyRouterFault = () => shell(router, routerAction === undefined ? ':' : routerCommands[routerAction]);
     const [view] = await observeFault(row, {
       clientCommand: [...(await attachHost(router, 'client')), `${subnets.server}.2`],
       inject: async () => {
-        if (reboots) await route();
+        if (reboots) await applyRouterFault();
         if (signal !== undefined) server.kill(signal);
         if (signal === 'SIGKILL') await once(server, 'exit');
-        if (!reboots) await route();
+        if (!reboots) await applyRouterFault();
       },
       heal: async () => {
         server.kill('SIGCONT');

@@ -19,11 +19,11 @@ export async function startCluster(
   { port, nodes, proxyMode }: ClusterOptions & { readonly nodes: number },
 ) {
   const config = { ...unreplicated, without: ['cloud-controller-manager'] };
-  const processes = testCluster({ port, nodes, config });
-  t.teardown(() => processes.remove());
-  const up = () => processes.up('--runtime', 'namespace', '--proxy-mode', proxyMode);
+  const cluster = testCluster({ port, nodes, config });
+  t.teardown(() => cluster.remove());
+  const up = () => cluster.up('--runtime', 'namespace', '--proxy-mode', proxyMode);
   await up();
-  return { ...processes, up, kubectl: processes.kubectl() };
+  return { ...cluster, up, kubectl: cluster.kubectl() };
 }
 
 /** Rows run in parallel: pod faults on node-1, and each node fault on a node of its own. */

@@ -21,7 +21,7 @@ const observationMs = 16_000;
 /**
  * How long the client waits for a connection to recover. Longer than Linux's longest retransmission timeout.
  */
-const recoverMs = 130_000;
+const recoveryTimeoutMs = 130_000;
 const outcomeByErrorCode: Readonly<Record<string, Outcome>> = {
   ETIMEDOUT: 'timeout',
   ECONNREFUSED: 'refused',
@@ -31,18 +31,18 @@ const outcomeByErrorCode: Readonly<Record<string, Outcome>> = {
 class Connection {
   readonly socket: Socket;
   closeReason: Outcome | undefined;
-  replies = 0;
+  replyCount = 0;
 
   constructor(host: string) {
     this.socket = connect({ host, port, noDelay: true });
-    this.socket.on('data', () => (this.replies += 1));
+    this.socket.on('data', () => (this.replyCount += 1));
     this.socket.on('end', () => (this.closeReason ??= 'closed'));
     this.socket.on('error', ({ code = '' }: NodeJS.ErrnoException) => (this.closeReason ??= outcomeByErrorCode[code] ?? 'reset'));
     this.socket.write('x');
   }
 
   get state(): Outcome {
-    return this.closeReason ?? (this.replies > 0 ? 'works' : 'hangs');
+    return this.closeReason ?? (this.replyCount > 0 ? 'works' : 'hangs');
   }
 }
 
@@ -89,7 +89,7 @@ async function runClient(hosts: string[]): Promise<void> {
   await once(input, 'line');
   const observe = async ({ host, busy, idle }: (typeof connectionPairs)[number]) => {
     await sleep(observationMs / 4);
-    busy.replies = 0;
+    busy.replyCount = 0;
     const newConnection = new Connection(host);
     await sleep((observationMs * 3) / 4);
     const stalledState = newConnection.socket.connecting ? 'silent' : 'accepted';
@@ -101,8 +101,8 @@ async function runClient(hosts: string[]): Promise<void> {
   };
   print(await Promise.all(connectionPairs.map(observe)));
   await once(input, 'line');
-  for (const { busy } of connectionPairs) busy.replies = 0;
-  const deadlineMs = performance.now() + recoverMs;
+  for (const { busy } of connectionPairs) busy.replyCount = 0;
+  const deadlineMs = performance.now() + recoveryTimeoutMs;
   while (connectionPairs.some(({ busy }) => busy.state === 'hangs') && performance.now() < deadlineMs) await sleep(100);
   print(connectionPairs.map(({ busy }) => busy.state));
 }

@@ -171,7 +171,7 @@ function apiTextOf({ api, probes }: ContractRow): string {
 }
 
 /** Replaces the table in the text of docs/faults/nodes-and-pods.md. */
-export function withContractTable(page: string): string {
+export function withContractTable(markdown: string): string {
   const headings = [
     '`chaos inject`',
     'New connection',
@@ -186,5 +186,5 @@ export function withContractTable(page: string): string {
     return [`\`${commandOf(row, { node: 'node-2', pod: 'db-0' })}\``, ...outcomes, apiTextOf(row)];
   });
   const table = [headings, headings.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |\n`).join('');
-  return page.replace(/^\| `chaos inject` \|.*\n(\|.*\n)*/m, table);
+  return markdown.replace(/^\| `chaos inject` \|.*\n(\|.*\n)*/m, table);
 }

@@ -4,7 +4,7 @@
  */
 import { objectYaml, signingRequest } from './objects.js';
 
-const requirement = '{ key: zone, operator: In, values: [a, b] }';
+const zoneRequirement = '{ key: zone, operator: In, values: [a, b] }';
 const pvcSpec = 'accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } }';
 const podSpec = `automountServiceAccountToken: false, nodeSelector: { a: b, c: d },
   securityContext: { seccompProfile: { type: RuntimeDefault } }, readinessGates: [{ conditionType: a.b/c }],
@@ -68,7 +68,7 @@ export const describedObjects = [
   ),
   volume(
     'local',
-    `local: { path: /a }, nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [${requirement}, ${requirement}] }] } }`,
+    `local: { path: /a }, nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [${zoneRequirement}, ${zoneRequirement}] }] } }`,
   ),
   volume('csi', 'csi: { driver: a, volumeHandle: b, volumeAttributes: { a: b, c: d } }'),
   objectYaml(
@@ -115,7 +115,7 @@ export const describedObjects = [
   objectYaml(
     'networking.k8s.io/v1 NetworkPolicy',
     'rich',
-    `spec: { podSelector: { matchExpressions: [${requirement}] }, egress: [{}], ingress: [{ ports: [{ port: 80 }],
+    `spec: { podSelector: { matchExpressions: [${zoneRequirement}] }, egress: [{}], ingress: [{ ports: [{ port: 80 }],
       from: [{ podSelector: {}, namespaceSelector: {} }, { ipBlock: { cidr: 192.0.2.0/24 } }] }] }`,
   ),
   objectYaml('scheduling.k8s.io/v1 PriorityClass', 'rich', 'value: 5, description: a text'),

@@ -219,10 +219,10 @@ export function generateFlagCases(): Case[] {
     const flags = [...verb.flags, ...commonFlags]
       .filter((flag) => !sharedFlags.test(flag))
       .map((flag) => flagVariants(title, flag));
-    const paired = flags.map((variants) => variants.filter((flag, index) => index === 0 || flag.startsWith('--dry-run')));
-    const pairs = paired.flatMap((firstVariants, index) =>
+    const pairableVariants = flags.map((variants) => variants.filter((flag, index) => index === 0 || flag.startsWith('--dry-run')));
+    const pairs = pairableVariants.flatMap((firstVariants, index) =>
       firstVariants.flatMap((first) =>
-        paired
+        pairableVariants
           .slice(index + 1)
           .flat()
           .map((second) => [first, second]),

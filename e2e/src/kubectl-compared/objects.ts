@@ -20,7 +20,7 @@ const makeDeployment = (name: string, extraMetadata = '') =>
     `spec: { ${workload(name)} }, ${availableStatus}`,
     `annotations: { note: old, deployment.kubernetes.io/revision: "3" }, ${extraMetadata}`,
   );
-const revision = (image: string, index: number) =>
+const makeRevision = (image: string, index: number) =>
   objectYaml(
     'apps/v1 ReplicaSet',
     `web-${index + 1}`,
@@ -41,7 +41,7 @@ const makeEvent = (name: string, type: string, day: number, namespace = 'default
 const jobSpec = `template: { spec: { restartPolicy: Never, ${containersYaml()} } }`;
 const widget = (name: string, spec: unknown) =>
   objectYaml('example.com/v1 Widget', name, `spec: ${JSON.stringify(spec)}`);
-const rbac = 'rbac.authorization.k8s.io/v1';
+const rbacApi = 'rbac.authorization.k8s.io/v1';
 
 /** The document against which the JSONPath cases are evaluated. */
 export const sample = {
@@ -101,7 +101,7 @@ export const staticObjects = [
   makeDeployment('db'),
   makeDeployment('web', 'namespace: other'),
   objectYaml('apps/v1 Deployment', 'paused', `spec: { paused: true, ${workload('paused')} }`),
-  ...['first', 'second', 'old'].map(revision),
+  ...['first', 'second', 'old'].map(makeRevision),
   objectYaml('apps/v1 DaemonSet', 'agent', `spec: { ${workload('agent')} }`),
   objectYaml('apps/v1 StatefulSet', 'store', `spec: { ${workload('store')} }`),
   objectYaml('batch/v1 CronJob', 'web', `spec: { schedule: "0 0 * * *", jobTemplate: { spec: { ${jobSpec} } } }`),
@@ -127,12 +127,12 @@ export const staticObjects = [
   makeEvent('db', 'Warning', 2),
   makeEvent('web', 'Normal', 3, 'other'),
   objectYaml(
-    `${rbac} Role`,
+    `${rbacApi} Role`,
     'reader',
     'rules: [{ apiGroups: ["", apps], resources: [pods, deployments, replicasets, events], verbs: [get, list, watch] }]',
   ),
   objectYaml(
-    `${rbac} RoleBinding`,
+    `${rbacApi} RoleBinding`,
     'reader',
     'roleRef: { kind: Role, name: reader }, subjects: [{ kind: User, name: ada }]',
   ),

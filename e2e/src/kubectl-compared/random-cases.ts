@@ -132,13 +132,13 @@ function template(random: Random): string {
   // Go iterates over maps in random order, so `.*` and `..` appear only at the end of a path. There they
   // affect the order of the results, but not which values are selected.
   const path = `${pickWord('.spec $.spec @.spec')}${pick(`.a${subscript()}`, `.a${subscript()}`, '.m', '')}${pickPathSteps()}`;
-  const plain = `{${path}${pickWord('    .* ..n ..s')}}`;
+  const plainTemplate = `{${path}${pickWord('    .* ..n ..s')}}`;
   const malformedTemplate = `{${path}${pickWord('[ ] " ["a"] [?(@.n .... , }{end }{odd }{')}}`;
   return (
     pick(
-      plain,
-      plain,
-      plain,
+      plainTemplate,
+      plainTemplate,
+      plainTemplate,
       `x{ ${path} }{"\\t\\u00e9"}`,
       `{range .spec.a[*]}{@${pickPathSteps()}}{','}{range .a[*]}{@};{end}{end}`,
       malformedTemplate,

@@ -13,10 +13,10 @@ const secretTypes = [
   'ssh-auth',
   'tls',
 ];
-const rbac = 'rbac.authorization.k8s.io';
-const rule = 'apiGroups: [a.io], resources: [things], resourceNames: [a], verbs: [get]';
-const bindingBody = `{roleRef: {apiGroup: ${rbac}, kind: ClusterRole, name: none},
-  subjects: [{kind: ServiceAccount, name: a, namespace: a}, {kind: User, apiGroup: ${rbac}, name: a}]}`;
+const rbacGroup = 'rbac.authorization.k8s.io';
+const ruleFields = 'apiGroups: [a.io], resources: [things], resourceNames: [a], verbs: [get]';
+const bindingBody = `{roleRef: {apiGroup: ${rbacGroup}, kind: ClusterRole, name: none},
+  subjects: [{kind: ServiceAccount, name: a, namespace: a}, {kind: User, apiGroup: ${rbacGroup}, name: a}]}`;
 const eventFields = `reason: Seen, type: Normal, action: Look, reportingInstance: a, eventTime: ${microTime},
   series: {count: 2, lastObservedTime: ${microTime}}`;
 const certificateRequest = btoa(`-----BEGIN CERTIFICATE REQUEST-----
@@ -110,15 +110,15 @@ export const policySamples: readonly Sample[] = [
       ],
     },
   },
-  { kind: `${rbac}/v1 Role`, body: `{rules: [{${rule}}]}` },
-  { kind: `${rbac}/v1 ClusterRole`, body: '{rules: [{nonResourceURLs: [/a], verbs: [get]}]}' },
+  { kind: `${rbacGroup}/v1 Role`, body: `{rules: [{${ruleFields}}]}` },
+  { kind: `${rbacGroup}/v1 ClusterRole`, body: '{rules: [{nonResourceURLs: [/a], verbs: [get]}]}' },
   {
-    kind: `${rbac}/v1 ClusterRole`,
+    kind: `${rbacGroup}/v1 ClusterRole`,
     body: `{aggregationRule: {clusterRoleSelectors: [${selector}]}}`,
     createOnly: true,
   },
-  { kind: `${rbac}/v1 RoleBinding`, body: bindingBody },
-  { kind: `${rbac}/v1 ClusterRoleBinding`, body: bindingBody, extraValues: { 'roleRef.kind': ['Role'] } },
+  { kind: `${rbacGroup}/v1 RoleBinding`, body: bindingBody },
+  { kind: `${rbacGroup}/v1 ClusterRoleBinding`, body: bindingBody, extraValues: { 'roleRef.kind': ['Role'] } },
   {
     kind: 'scheduling.k8s.io/v1 PriorityClass',
     body: '{value: 1, preemptionPolicy: Never}',

@@ -6,7 +6,7 @@ import type { Sample } from './sample.js';
 
 const admissionApiVersion = 'admissionregistration.k8s.io/v1';
 /** No request matches this rule, so no webhook is called. */
-const rule =
+const ruleFields =
   'apiGroups: [fields.invalid], apiVersions: [v1], resources: [things], operations: [CREATE], scope: Cluster';
 const matchFields = 'matchPolicy: Exact, namespaceSelector: {matchLabels: {a: b}}, objectSelector: {}';
 const matchConditions = "matchConditions: [{name: a, expression: 'true'}]";
@@ -16,7 +16,7 @@ const webhook =
 export const admissionSamples: readonly Sample[] = [
   {
     kind: `${admissionApiVersion} ValidatingWebhookConfiguration`,
-    body: `{webhooks: [{${webhook}, rules: [{${rule}}], ${matchFields}, ${matchConditions},
+    body: `{webhooks: [{${webhook}, rules: [{${ruleFields}}], ${matchFields}, ${matchConditions},
       clientConfig: {service: {namespace: a, name: a, path: /a, port: 443}}}]}`,
     extraValues: {
       'webhooks.0.sideEffects': ['Some'],
@@ -39,7 +39,7 @@ export const admissionSamples: readonly Sample[] = [
   {
     kind: `${admissionApiVersion} ValidatingAdmissionPolicy`,
     body: `{spec: {failurePolicy: Ignore, paramKind: {apiVersion: a.io/v1, kind: Thing}, ${matchConditions},
-        matchConstraints: {${matchFields}, resourceRules: [{${rule}, resourceNames: [a]}]}, variables: [{name: a, expression: '1'}],
+        matchConstraints: {${matchFields}, resourceRules: [{${ruleFields}, resourceNames: [a]}]}, variables: [{name: a, expression: '1'}],
         validations: [{expression: 'true', message: a, messageExpression: '"a"', reason: Invalid}],
         auditAnnotations: [{key: a, valueExpression: '"a"'}]},
       status: {conditions: ${conditions}, typeChecking: {expressionWarnings: [{fieldRef: spec, warning: a}]}}}`,
@@ -52,7 +52,7 @@ export const admissionSamples: readonly Sample[] = [
   {
     kind: `${admissionApiVersion} ValidatingAdmissionPolicyBinding`,
     body: `{spec: {policyName: none, validationActions: [Deny], paramRef: {name: a, namespace: a, parameterNotFoundAction: Deny},
-      matchResources: {excludeResourceRules: [{${rule}}]}}}`,
+      matchResources: {excludeResourceRules: [{${ruleFields}}]}}}`,
     extraValues: { 'spec.validationActions': [['Deny', 'Warn']] },
   },
 ];

@@ -125,8 +125,8 @@ export const containerSamples: readonly Sample[] = [
   podSample(`${containers}, initContainers: [{name: i, image: 'i:1', restartPolicy: Always}]`, ['initContainers']),
 ];
 
-const required = 'requiredDuringSchedulingIgnoredDuringExecution';
-const preferred = 'preferredDuringSchedulingIgnoredDuringExecution';
+const requiredAffinityKey = 'requiredDuringSchedulingIgnoredDuringExecution';
+const preferredAffinityKey = 'preferredDuringSchedulingIgnoredDuringExecution';
 const specialAnnotations = [
   ['kubernetes.io/config.mirror', 'a'],
   ['controller.kubernetes.io/pod-deletion-cost', '+1'],
@@ -190,23 +190,23 @@ export const podSamples: readonly Sample[] = [
   ),
   podSample(
     `${containers}, schedulingGates: [{name: a}], affinity: {nodeAffinity: {
-       ${required}: {nodeSelectorTerms: [{matchExpressions: [{key: a, operator: In, values: [b]}, {key: b, operator: Exists}],
+       ${requiredAffinityKey}: {nodeSelectorTerms: [{matchExpressions: [{key: a, operator: In, values: [b]}, {key: b, operator: Exists}],
          matchFields: [{key: metadata.name, operator: In, values: [a]}]}]},
-       ${preferred}: [{weight: 1, preference: {matchExpressions: [{key: beta.kubernetes.io/os, operator: Gt, values: ['1']}]}}]}}`,
+       ${preferredAffinityKey}: [{weight: 1, preference: {matchExpressions: [{key: beta.kubernetes.io/os, operator: Gt, values: ['1']}]}}]}}`,
     ['affinity'],
     { createOnly: false },
   ),
   {
     kind: 'v1 Pod',
     body: `{metadata: {labels: {e: f, g: h}}, spec: {${inertPodFields}, ${containers}, affinity: {
-        podAffinity: {${required}: [{topologyKey: a, labelSelector: ${selector}, namespaces: [a],
+        podAffinity: {${requiredAffinityKey}: [{topologyKey: a, labelSelector: ${selector}, namespaces: [a],
           namespaceSelector: {matchLabels: {a: b}}, matchLabelKeys: [e], mismatchLabelKeys: [g]}]},
-        podAntiAffinity: {${preferred}: [{weight: 1, podAffinityTerm: {topologyKey: a, labelSelector: {}}}]}},
+        podAntiAffinity: {${preferredAffinityKey}: [{weight: 1, podAffinityTerm: {topologyKey: a, labelSelector: {}}}]}},
       topologySpreadConstraints: [{maxSkew: 1, topologyKey: a, whenUnsatisfiable: DoNotSchedule, minDomains: 1,
         labelSelector: {matchLabels: {a: b}}, nodeAffinityPolicy: Honor, nodeTaintsPolicy: Ignore, matchLabelKeys: [e]}]}}`,
     onlyPaths: ['spec.affinity', 'spec.topologySpreadConstraints'],
     extraValues: {
-      [`spec.affinity.podAffinity.${required}.0.matchLabelKeys`]: [['a'], ['g']],
+      [`spec.affinity.podAffinity.${requiredAffinityKey}.0.matchLabelKeys`]: [['a'], ['g']],
       'spec.topologySpreadConstraints.0.matchLabelKeys': [['a']],
       'spec.topologySpreadConstraints.0.topologyKey': ['failure-domain.beta.kubernetes.io/zone'],
     },

@@ -12,7 +12,7 @@ import { embeddedCluster } from '../../src/embedded-cluster.js';
 import { missingKubectl } from '../../src/kubectl.js';
 import { generateFlagCases } from '../../src/kubectl-compared/flag-cases.js';
 import { until } from '../../src/run.js';
-import { describeMismatch, parseTranscript, printedLines } from '../../src/transcript.js';
+import { describeMismatch, parseTranscript, toTranscriptLines } from '../../src/transcript.js';
 
 const cluster = embeddedCluster({ nodes: 2 });
 t.teardown(() => cluster.remove());
@@ -24,15 +24,15 @@ const waitFor = (description: string, condition: () => Promise<boolean>) =>
 
 function startKubectl(args: readonly string[], options: { input?: string; inputIsTerminal?: boolean } = {}) {
   const { output, code } = startBuiltInKubectl(args, { server, directory: cluster.directory, ...options });
-  const printed = code.then((exitCode) => printedLines(output.combined, exitCode));
+  const outputLines = code.then((exitCode) => toTranscriptLines(output.combined, exitCode));
   return {
-    printed,
+    outputLines,
     shows: (pattern: RegExp) => waitFor(`${pattern} is printed`, async () => pattern.test(output.combined)),
   };
 }
 
 const kubectl = async (line: string, input = '') =>
-  (await startKubectl(line.split(' '), { input }).printed).join('\n');
+  (await startKubectl(line.split(' '), { input }).outputLines).join('\n');
 
 t.test('the built-in kubectl prints the same transcript as the real kubectl', async (t) => {
   const namespace = 'first-hour';
@@ -42,18 +42,18 @@ t.test('the built-in kubectl prints the same transcript as the real kubectl', as
     const [commandLine = '', heredoc] = command.replaceAll('$NS', namespace).split(/ <<<| <<END\n/);
     const args = (commandLine.match(/'[^']*'|\S+/g) ?? []).slice(1).map((word) => word.replaceAll("'", ''));
     const input = `${heredoc?.replace(/^'|'$|\nEND$/g, '') ?? ''}\n`;
-    let printed: string[] = [];
+    let actualLines: string[] = [];
     const outputMatches = async () => {
-      printed = await startKubectl(['-n', namespace, ...args], { input }).printed;
-      return describeMismatch(expectedLines, printed, namespace) === undefined;
+      actualLines = await startKubectl(['-n', namespace, ...args], { input }).outputLines;
+      return describeMismatch(expectedLines, actualLines, namespace) === undefined;
     };
     if (shouldRetry) await waitFor(command, outputMatches);
     else if (await outputMatches()) t.pass(commandLine);
     else
       t.equal(
-        printed.join('\n'),
+        actualLines.join('\n'),
         expectedLines.join('\n'),
-        `first-hour.txt:${lineNumber} ${commandLine} (${describeMismatch(expectedLines, printed, namespace)})`,
+        `first-hour.txt:${lineNumber} ${commandLine} (${describeMismatch(expectedLines, actualLines, namespace)})`,
       );
   }
 });
@@ -66,19 +66,19 @@ t.test('watches and logs are followed, and exec gives a terminal', async (t) => 
   const script = `echo first; until [ -e ${cluster.directory}/go ]; do sleep 0.05; done; echo second`;
   await waitFor('the namespace accepts pods', async () =>
     (
-      await startInNamespace('run', 'talk', '--image=busybox', '--restart=Never', '--', '-c', script).printed
+      await startInNamespace('run', 'talk', '--image=busybox', '--restart=Never', '--', '-c', script).outputLines
     ).includes('pod/talk created'),
   );
   await watch.shows(/^NAME .*\n(talk .*\n)*talk +1\/1 +Running/);
   await startInNamespace('events', '--for=pod/talk', '-w').shows(/Normal +Scheduled +Pod\/talk/);
   const logs = startInNamespace('logs', '-f', 'talk');
   await logs.shows(/first/);
-  t.match((await startInNamespace('exec', '-it', 'talk', '--', 'tty').printed).join(), /\/dev\/pts\/\d/);
+  t.match((await startInNamespace('exec', '-it', 'talk', '--', 'tty').outputLines).join(), /\/dev\/pts\/\d/);
   const deletionWait = startInNamespace('wait', '--for=delete', 'pod/talk');
   writeFileSync(join(cluster.directory, 'go'), '');
-  t.strictSame(await logs.printed, ['first', 'second']);
-  await startInNamespace('delete', 'pod', 'talk').printed;
-  t.strictSame(await deletionWait.printed, ['pod/talk condition met']);
+  t.strictSame(await logs.outputLines, ['first', 'second']);
+  await startInNamespace('delete', 'pod', 'talk').outputLines;
+  t.strictSame(await deletionWait.outputLines, ['pod/talk condition met']);
 });
 
 t.test('manifests are read from files and directories, and custom resources work', async (t) => {
@@ -130,8 +130,8 @@ t.test('apply removes nulls and dropped keys, whoever applied or changed them', 
   t.equal(await apply('own', '{ a: null }'), '{"z":"z"}');
   const skip = missingKubectl();
   if (skip !== undefined) return void t.pass('objects that the stock kubectl applied', { skip });
-  const released = ['--server-side', '--field-manager=kubelab-kubectl'];
-  for (const [name, flags] of Object.entries({ stock: [], released })) {
+  const serverSideFlags = ['--server-side', '--field-manager=kubelab-kubectl'];
+  for (const [name, flags] of Object.entries({ stock: [], released: serverSideFlags })) {
     const { code } = await cluster
       .kubectl()
       .result(['apply', '-f', '-', ...flags], configMapYaml(name, '{ a: a, b: b }'));

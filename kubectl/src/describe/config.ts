@@ -21,7 +21,7 @@ import {
   labelLines,
   listLines,
   nameLines,
-  pairs,
+  formatPairs,
   pairsText,
   table,
 } from './layout.js';
@@ -39,8 +39,8 @@ export function describeConfigMap({ metadata, data, binaryData }: ConfigMap): Li
     nameLines(metadata),
     labelLines(metadata),
     '\nData\n====',
-    pairs(data, ':\n----\n').map((entry) => `${entry}\n`),
-    ['\nBinaryData\n====', ...pairs(sizesOf(binaryData), ': '), ''].join('\n'),
+    formatPairs(data, ':\n----\n').map((entry) => `${entry}\n`),
+    ['\nBinaryData\n====', ...formatPairs(sizesOf(binaryData), ': '), ''].join('\n'),
   ];
 }
 
@@ -52,7 +52,7 @@ export function describeSecret({ metadata, type, data }: Secret): Lines {
     labelLines(metadata),
     `\nType:\t${type}`,
     '\nData\n====',
-    pairs({ ...sizesOf(data), ...token }, ':\t'),
+    formatPairs({ ...sizesOf(data), ...token }, ':\t'),
   ];
 }
 
@@ -83,16 +83,16 @@ export async function describeServiceAccount(
 export async function describeNamespace({ metadata, status }: Namespace, session: Session): Promise<Lines> {
   const listOptions = { namespace: metadata.name };
   const quotas = await listRelated<ResourceQuota>(session, knownKind('', 'v1', 'ResourceQuota'), listOptions);
-  const ranges = await listRelated<LimitRange>(session, knownKind('', 'v1', 'LimitRange'), listOptions);
+  const limitRanges = await listRelated<LimitRange>(session, knownKind('', 'v1', 'LimitRange'), listOptions);
   return [
     nameLines(metadata),
     labelLines(metadata),
     `Status:\t${status?.phase}`,
     conditionTable(status?.conditions),
     quotas.length === 0 ? '\nNo resource quota.' : ['\nResource Quotas', indentLines(quotas.map(quotaLines))],
-    ranges.length === 0
+    limitRanges.length === 0
       ? '\nNo LimitRange resource.'
-      : ['\nResource Limits', flattenLines(limitLines(ranges)).map((line) => ` ${line}`)],
+      : ['\nResource Limits', flattenLines(limitLines(limitRanges)).map((line) => ` ${line}`)],
   ];
 }
 
@@ -108,8 +108,8 @@ function quotaLines({ metadata, spec, status }: ResourceQuota): Lines {
   ];
 }
 
-function limitLines(ranges: readonly LimitRange[]): Lines {
-  const rows = ranges
+function limitLines(limitRanges: readonly LimitRange[]): Lines {
+  const rows = limitRanges
     .flatMap(({ spec }) => spec?.limits ?? [])
     .flatMap((limit) => {
       const amounts = [limit.min, limit.max, limit.defaultRequest, limit.default, limit.maxLimitRequestRatio];

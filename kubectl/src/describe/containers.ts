@@ -8,7 +8,7 @@ import type {
   VolumeMount,
 } from '@kubelab/api';
 import { type ObjectMeta, quantityValue, type SeccompProfile } from '@kubelab/api';
-import { indentLines, type Lines, none, optionalLine, pairs, section, timeText } from './layout.js';
+import { indentLines, type Lines, none, optionalLine, formatPairs, section, timeText } from './layout.js';
 
 /**
  * Formats one container for `kubectl describe`. `status` and `pod` are undefined for a container in a pod
@@ -46,8 +46,8 @@ export function containerLines(
     section('Command', argumentLines(command)),
     section('Args', argumentLines(args)),
     status && statusLines(status),
-    section('Limits', pairs(resources?.limits, ':\t')),
-    section('Requests', pairs(resources?.requests, ':\t')),
+    section('Limits', formatPairs(resources?.limits, ':\t')),
+    section('Requests', formatPairs(resources?.requests, ':\t')),
     probeLine('Liveness', container.livenessProbe),
     probeLine('Readiness', container.readinessProbe),
     probeLine('Startup', container.startupProbe),

@@ -23,7 +23,7 @@ export function alignColumns(lines: Lines, padding = 2): string[] {
     .flatMap((line) => line.split('\n'))
     .map((line) => line.split('\t'));
   const openColumns: { width: number }[] = [];
-  const placed = rows.map((cells) => {
+  const rowLayouts = rows.map((cells) => {
     openColumns.length = Math.min(openColumns.length, cells.length - 1);
     for (const [index, cell] of cells.slice(0, -1).entries()) {
       openColumns[index] ??= { width: 0 };
@@ -31,7 +31,7 @@ export function alignColumns(lines: Lines, padding = 2): string[] {
     }
     return { cells, columns: [...openColumns] };
   });
-  return placed.map(({ cells, columns }) =>
+  return rowLayouts.map(({ cells, columns }) =>
     cells.map((cell, index) => cell.padEnd(columns[index]?.width ?? 0)).join(''),
   );
 }
@@ -55,11 +55,11 @@ export function section(title: string, lines: Lines, ifEmpty?: string): Lines {
 }
 
 export function table(titles: readonly string[], rows: readonly (readonly unknown[])[]): Lines {
-  const rules = titles.map((title) => '-'.repeat(title.length));
-  return rows.length === 0 ? [] : [titles, rules, ...rows].map((cells) => cells.join('\t'));
+  const underlines = titles.map((title) => '-'.repeat(title.length));
+  return rows.length === 0 ? [] : [titles, underlines, ...rows].map((cells) => cells.join('\t'));
 }
 
-export function pairs(map: Readonly<Record<string, unknown>> = {}, separator = '='): string[] {
+export function formatPairs(map: Readonly<Record<string, unknown>> = {}, separator = '='): string[] {
   return Object.keys(map)
     .sort()
     .map((key) => `${key}${separator}${map[key]}`);
@@ -75,7 +75,7 @@ export function nameLines({ name, namespace }: ObjectMeta): Lines {
 }
 
 export function labelLines(metadata: ObjectMeta): Lines {
-  return [listLines('Labels', pairs(metadata.labels)), annotationLines(metadata)];
+  return [listLines('Labels', formatPairs(metadata.labels)), annotationLines(metadata)];
 }
 
 /** A long or multi-line value is printed below its key and truncated. */
@@ -95,7 +95,7 @@ export function controllerLine({ ownerReferences }: ObjectMeta): string | undefi
 }
 
 export const pairsText = (map: Readonly<Record<string, unknown>> | undefined): string =>
-  pairs(map).join(',') || none;
+  formatPairs(map).join(',') || none;
 
 type Condition = Readonly<
   Partial<Record<'type' | 'status' | 'lastTransitionTime' | 'reason' | 'message', string>>

@@ -20,7 +20,7 @@ import {
   nameLines,
   none,
   optionalLine,
-  pairs,
+  formatPairs,
   section,
   selectorText,
   table,
@@ -41,7 +41,7 @@ export async function describeService(
   return [
     nameLines(metadata),
     labelLines(metadata),
-    `Selector:\t${pairs(spec.selector).join(',') || none}`,
+    `Selector:\t${formatPairs(spec.selector).join(',') || none}`,
     `Type:\t${spec.type}`,
     optionalLine('IP Family Policy', spec.ipFamilyPolicy),
     `IP Families:\t${spec.ipFamilies?.join(',') ?? none}`,
@@ -165,7 +165,7 @@ export async function describeIngress(
   );
   return [
     `Name:\t${metadata.name}`,
-    listLines('Labels', pairs(metadata.labels)),
+    listLines('Labels', formatPairs(metadata.labels)),
     `Namespace:\t${namespace}`,
     `Address:\t${status?.loadBalancer?.ingress?.map(({ ip, hostname }) => ip ?? hostname).join(',') ?? ''}`,
     `Ingress Class:\t${spec.ingressClassName ?? none}`,

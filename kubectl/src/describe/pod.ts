@@ -21,7 +21,7 @@ import {
   nameLines,
   none,
   optionalLine,
-  pairs,
+  formatPairs,
   section,
   selectorText,
   timeText,
@@ -79,8 +79,8 @@ export function templateLines({ metadata, spec = emptySpec }: PodTemplateSpec = 
     line.replace(/^ (?= \S)|^ {2}/, ''),
   );
   return section('Pod Template', [
-    listLines('Labels', pairs(metadata?.labels)),
-    metadata?.annotations && listLines('Annotations', pairs(metadata.annotations, ': ')),
+    listLines('Labels', formatPairs(metadata?.labels)),
+    metadata?.annotations && listLines('Annotations', formatPairs(metadata.annotations, ': ')),
     optionalLine('Service Account', spec.serviceAccountName),
     containerAndVolumeLines,
     spreadLines(spec),
@@ -111,7 +111,7 @@ function containerSections(spec: PodSpec, status: PodStatus, pod?: Pod['metadata
 
 function placementLines({ nodeSelector, tolerations = [] }: PodSpec): Lines {
   return [
-    listLines('Node-Selectors', pairs(nodeSelector)),
+    listLines('Node-Selectors', formatPairs(nodeSelector)),
     listLines('Tolerations', tolerations.map(tolerationText).sort()),
   ];
 }

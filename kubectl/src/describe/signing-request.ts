@@ -46,7 +46,7 @@ function nameText({ tag, bytes }: DerElement): string {
 
 function subjectLines(request: string): Lines {
   const bytes = Buffer.from(atob(request).split('-----')[2] ?? '', 'base64');
-  const [, subject, , requested] = childrenOf(childrenOf(childrenOf({ bytes })[0])[0]);
+  const [, subject, , requestAttributes] = childrenOf(childrenOf(childrenOf({ bytes })[0])[0]);
   const withOid = (entries: readonly DerElement[], oid: string) =>
     entries
       .map(childrenOf)
@@ -56,7 +56,7 @@ function subjectLines(request: string): Lines {
       nameText,
     );
   // The hex string is the OID of the PKCS #9 extensionRequest attribute.
-  const extensions = withOid(childrenOf(requested), '2a864886f70d01090e')
+  const extensions = withOid(childrenOf(requestAttributes), '2a864886f70d01090e')
     .flatMap(childrenOf)
     .flatMap(childrenOf);
   const alternativeNames = withOid(extensions, alternativeNamesOid).flatMap(childrenOf).flatMap(childrenOf);

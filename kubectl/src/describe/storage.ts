@@ -19,7 +19,7 @@ import {
   nameLines,
   none,
   optionalLine,
-  pairs,
+  formatPairs,
   pairsText,
   section,
   timeText,
@@ -84,7 +84,7 @@ export function describeVolume({ metadata, spec = {}, status }: PersistentVolume
 
 export function describeStorageClass(storageClass: StorageClass): Lines {
   const { metadata, allowVolumeExpansion: allowsExpansion, allowedTopologies } = storageClass;
-  const isDefault = pairs(metadata.annotations).some((pair) =>
+  const isDefault = formatPairs(metadata.annotations).some((pair) =>
     /^storageclass\..*\/is-default-class=true$/.test(pair),
   );
   return [

@@ -1,6 +1,6 @@
 import type { PersistentVolumeSpec, Volume } from '@kubelab/api';
 import { fieldLines } from './generic.js';
-import { flattenLines, type Lines, labelLines, listLines, pairs, section } from './layout.js';
+import { flattenLines, type Lines, labelLines, listLines, formatPairs, section } from './layout.js';
 
 type Source = Pick<Volume, 'hostPath' | 'nfs' | 'downwardAPI' | 'image' | 'ephemeral' | 'csi'> &
   Pick<PersistentVolumeSpec, 'local'> & {
@@ -66,7 +66,7 @@ export function sourceLines(source: Source): Lines {
     `ReadOnly:\t${csi.readOnly ?? false}`,
     listLines(
       'VolumeAttributes',
-      pairs(csi.volumeAttributes).map((pair) => `    ${pair}`),
+      formatPairs(csi.volumeAttributes).map((pair) => `    ${pair}`),
     ),
   ];
 }

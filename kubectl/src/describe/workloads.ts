@@ -24,7 +24,7 @@ import {
   nameLines,
   none,
   optionalLine,
-  pairs,
+  formatPairs,
   section,
   selectorText,
   table,
@@ -67,7 +67,7 @@ export async function describeDeployment(
     unavailableReplicas: unavailable,
   } = status;
   const counts = Object.entries({ desired: spec?.replicas, updated, total, available, unavailable });
-  const rolling = spec?.strategy?.rollingUpdate;
+  const rollingUpdate = spec?.strategy?.rollingUpdate;
   const replicaSets = await listOwned<ReplicaSet>(session, replicaSetKind, metadata);
   const isNew = (set: ReplicaSet) => revisionOf(set.metadata) === revisionOf(metadata);
   const formatReplicaSets = (listedSets: readonly ReplicaSet[]) =>
@@ -84,8 +84,8 @@ export async function describeDeployment(
     `Replicas:\t${counts.map(([name, count = 0]) => `${count} ${name}`).join(' | ')}`,
     `StrategyType:\t${spec?.strategy?.type}`,
     `MinReadySeconds:\t${spec?.minReadySeconds ?? 0}`,
-    rolling &&
-      `RollingUpdateStrategy:\t${rolling.maxUnavailable} max unavailable, ${rolling.maxSurge} max surge`,
+    rollingUpdate &&
+      `RollingUpdateStrategy:\t${rollingUpdate.maxUnavailable} max unavailable, ${rollingUpdate.maxSurge} max surge`,
     templateLines(spec?.template),
     conditionLines(status.conditions),
     replicaSets.length > 0 && [
@@ -132,7 +132,7 @@ export async function describeDaemonSet(
   return [
     nameLines(metadata),
     `Selector:\t${selectorText(spec?.selector)}`,
-    `Node-Selector:\t${pairs(spec?.template.spec?.nodeSelector).join(',') || none}`,
+    `Node-Selector:\t${formatPairs(spec?.template.spec?.nodeSelector).join(',') || none}`,
     labelLines(metadata),
     `Desired Number of Nodes Scheduled: ${status?.desiredNumberScheduled ?? 0}`,
     `Current Number of Nodes Scheduled: ${status?.currentNumberScheduled ?? 0}`,
@@ -151,8 +151,8 @@ export async function describeStatefulSet(
   const claimLines = (spec?.volumeClaimTemplates ?? []).map((claim) => [
     `Name:\t${claim.metadata?.name}`,
     `StorageClass:\t${claim.spec?.storageClassName ?? ''}`,
-    listLines('Labels', pairs(claim.metadata?.labels)),
-    listLines('Annotations', pairs(claim.metadata?.annotations)),
+    listLines('Labels', formatPairs(claim.metadata?.labels)),
+    listLines('Annotations', formatPairs(claim.metadata?.annotations)),
     `Capacity:\t${claim.spec?.resources?.requests?.storage ?? '<default>'}`,
     `Access Modes:\t[${claim.spec?.accessModes?.join(' ') ?? ''}]`,
   ]);

@@ -36,11 +36,11 @@ export const templateError = (reason: string) => new RefusedError(`this template
 export function parseTemplate(text: string): TemplateNode[] {
   if (text.length > lengthMax) throw templateError(`it has more than ${lengthMax} characters`);
   const top: TemplateNode[] = [];
-  const openBlocks: { action: Action; pieces: TemplateNode[] }[] = [];
-  const addNode = (piece: TemplateNode) => {
-    (openBlocks.at(-1)?.pieces ?? top).push(piece);
-    if (typeof piece === 'string' || piece.keyword === '') return;
-    if (openBlocks.push({ action: piece, pieces: piece.body }) > depthMax)
+  const openBlocks: { action: Action; nodes: TemplateNode[] }[] = [];
+  const addNode = (node: TemplateNode) => {
+    (openBlocks.at(-1)?.nodes ?? top).push(node);
+    if (typeof node === 'string' || node.keyword === '') return;
+    if (openBlocks.push({ action: node, nodes: node.body }) > depthMax)
       throw templateError('it is nested too deeply');
   };
   const handleAction = (tokens: string[]) => {
@@ -50,7 +50,7 @@ export function parseTemplate(text: string): TemplateNode[] {
     if (tokens[0] === 'end') return;
     const chainedAction = tokens.length > 1 ? parseAction(tokens.slice(1)) : undefined;
     if (chainedAction) block.action.elseBody.push(chainedAction);
-    openBlocks.push({ action: chainedAction ?? block.action, pieces: chainedAction?.body ?? block.action.elseBody });
+    openBlocks.push({ action: chainedAction ?? block.action, nodes: chainedAction?.body ?? block.action.elseBody });
   };
   const parts = text.split(actionPattern);
   for (const [index, part] of parts.entries())

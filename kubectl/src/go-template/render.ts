@@ -31,8 +31,8 @@ export function compileGoTemplate(text: string): (value: unknown) => string {
   };
 }
 
-function* renderNodes(pieces: readonly TemplateNode[], scope: Scope): Generator<string> {
-  for (const piece of pieces) {
+function* renderNodes(nodes: readonly TemplateNode[], scope: Scope): Generator<string> {
+  for (const piece of nodes) {
     if (typeof piece === 'string') yield piece;
     else if (piece.keyword !== '') yield* renderBlock(piece, new Map(scope));
     else if (piece.variables.length > 0) bindVariables(piece, scope, [evaluatePipeline(piece.pipeline, scope)]);
@@ -76,19 +76,19 @@ function lookUpVariable(name: string, scope: Scope): { value: unknown } {
 }
 
 function evaluatePipeline(pipeline: Pipeline, scope: Scope): unknown {
-  return pipeline.reduce<unknown[]>((piped, command) => [evaluateCommand(command, piped, scope)], [])[0];
+  return pipeline.reduce<unknown[]>((pipedValues, command) => [evaluateCommand(command, pipedValues, scope)], [])[0];
 }
 
 function evaluateCommand(
   [firstOperand, ...operands]: readonly Operand[],
-  piped: readonly unknown[],
+  pipedValues: readonly unknown[],
   scope: Scope,
 ): unknown {
   if (firstOperand === undefined) throw templateError('a command is empty');
   const { head, fields } = firstOperand;
   const lazyArgs = [
     ...operands.map((operand) => () => evaluateCommand([operand], [], scope)),
-    ...piped.map((value) => () => value),
+    ...pipedValues.map((value) => () => value),
   ];
   if (head === 'and' || head === 'or')
     return lazyArgs.reduce<unknown>(

@@ -21,7 +21,7 @@ const supportedKinds = [
   ...'Ingress HorizontalPodAutoscaler PodDisruptionBudget ResourceQuota LimitRange'.split(' '),
 ];
 /** For each kind, matches the field paths that refer to such an object by name. */
-const references: Readonly<Record<string, RegExp>> = {
+const referencePathsByKind: Readonly<Record<string, RegExp>> = {
   ConfigMap: /\.configMap(Ref|KeyRef)?\.name$/,
   Secret: /\.((secret(Ref|KeyRef)?|imagePullSecrets)\.name|secretName)$/,
   Service: /\.(serviceName|service\.name)$/,
@@ -42,12 +42,12 @@ export function schemaOf({ apiVersion, kind }: KubeObject): string | undefined {
 }
 
 /** Replaces each string value whose field path matches. Paths are like `.spec.containers.image`. */
-function rewrite(value: unknown, pathPattern: RegExp, change: (text: string) => string, path = ''): void {
-  if (Array.isArray(value)) for (const item of value) rewrite(item, pathPattern, change, path);
+function rewriteStrings(value: unknown, pathPattern: RegExp, change: (text: string) => string, path = ''): void {
+  if (Array.isArray(value)) for (const item of value) rewriteStrings(item, pathPattern, change, path);
   if (!isObject(value)) return;
   for (const [key, child] of Object.entries(value))
     if (typeof child === 'string' && pathPattern.test(`${path}.${key}`)) value[key] = change(child);
-    else if (key !== 'metadata' && key !== 'data') rewrite(child, pathPattern, change, `${path}.${key}`);
+    else if (key !== 'metadata' && key !== 'data') rewriteStrings(child, pathPattern, change, `${path}.${key}`);
 }
 
 export function rename({ object: { metadata }, previousNames }: Resource, name: string): void {
@@ -58,11 +58,11 @@ export function rename({ object: { metadata }, previousNames }: Resource, name: 
 export function updateNameReferences(resources: readonly Resource[]): void {
   const namespaceOf = ({ metadata }: KubeObject) => metadata.namespace ?? 'default';
   for (const { object } of resources)
-    for (const [kind, pathPattern] of Object.entries(references)) {
+    for (const [kind, pathPattern] of Object.entries(referencePathsByKind)) {
       const candidates = resources.filter(
         (candidate) => candidate.object.kind === kind && namespaceOf(candidate.object) === namespaceOf(object),
       );
-      rewrite(
+      rewriteStrings(
         object,
         pathPattern,
         (name) => candidates.find(({ previousNames }) => previousNames.includes(name))?.object.metadata.name ?? name,
@@ -71,7 +71,7 @@ export function updateNameReferences(resources: readonly Resource[]): void {
 }
 
 export function setImage(object: KubeObject, { name, newName = name, newTag, digest }: JsonObject): void {
-  rewrite(object, /\.(initC|c)ontainers\.image$/, (image) => {
+  rewriteStrings(object, /\.(initC|c)ontainers\.image$/, (image) => {
     const version = /(:[\w.-]+)?(@.*)?$/.exec(image)?.[0] ?? '';
     if (image !== `${name}${version}`) return image;
     return `${newName}${`${newTag ? `:${newTag}` : ''}${digest ? `@${digest}` : ''}` || version}`;

@@ -41,7 +41,7 @@ export const apply: Verb = {
       const { namespace, name = '', generateName } = object.metadata;
       if (!isSelected({ kind, namespace, name, labelSelector: args.text('selector') }, object)) return;
       selectedCount += 1;
-      const manifest = { kind, object: session.recorded(object) };
+      const manifest = { kind, object: session.withChangeCause(object) };
       if (!name && generateName)
         throw new KubectlError(`from ${generateName}: cannot use generate name with apply`);
       requireName(name);

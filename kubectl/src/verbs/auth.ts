@@ -23,10 +23,10 @@ export const canI: Verb = {
       throw new KubectlError('--subresource can not be used with NonResourceURL');
     const spec = isNonResourceUrl
       ? { nonResourceAttributes: { verb, path: target } }
-      : { resourceAttributes: { verb, ...(await resourceOf(session, target)) } };
+      : { resourceAttributes: { verb, ...(await resolveResourceAttributes(session, target)) } };
     if (isNonResourceUrl ? !nonResourceVerbs.test(verb) : !resourceVerbs.test(verb) && !args.isEnabled('all-namespaces'))
       session.warn(`Warning: verb '${verb}' is not a known verb\n`);
-    const { allowed, reason, evaluationError } = await review(session, 'SelfSubjectAccessReview', spec);
+    const { allowed, reason, evaluationError } = await submitReview(session, 'SelfSubjectAccessReview', spec);
     if (!args.isEnabled('quiet'))
       session.print(allowed === true ? 'yes' : ['no', reason, evaluationError].filter(Boolean).join(' - '));
     // An empty error sets exit code 1 without printing a message.
@@ -39,7 +39,7 @@ export const whoAmI: Verb = {
   usage: '',
   flags: [],
   async run(session) {
-    const { userInfo } = await review(session, 'SelfSubjectReview', undefined, 'authentication.k8s.io/v1');
+    const { userInfo } = await submitReview(session, 'SelfSubjectReview', undefined, 'authentication.k8s.io/v1');
     const { username, uid, groups, extra } = isObject(userInfo) ? userInfo : {};
     const extraRows = Object.entries(extra ?? {}).map(([key, values]) => [`Extra: ${key}`, values]);
     const rows = [
@@ -51,7 +51,7 @@ export const whoAmI: Verb = {
   },
 };
 
-async function resourceOf(session: Session, target: string) {
+async function resolveResourceAttributes(session: Session, target: string) {
   const { args } = session;
   const [type = '', name] = target.split('/');
   const kind = type === '*' ? undefined : await resolveKind(session, type);
@@ -78,7 +78,7 @@ async function printRules(session: Session): Promise<void> {
     throw new KubectlError(
       "list option can't be specified with neither quiet, all-namespaces nor subresource options",
     );
-  const status = await review(session, 'SelfSubjectRulesReview', { namespace: session.namespace });
+  const status = await submitReview(session, 'SelfSubjectRulesReview', { namespace: session.namespace });
   const rules = [status.resourceRules, status.nonResourceRules].flatMap((list): PolicyRule[] =>
     Array.isArray(list) ? list : [],
   );
@@ -88,7 +88,7 @@ async function printRules(session: Session): Promise<void> {
 }
 
 /** Creates a review object, such as a SelfSubjectAccessReview, and returns the `status` of the response. */
-async function review(
+async function submitReview(
   session: Session,
   kind: string,
   spec: object | undefined,

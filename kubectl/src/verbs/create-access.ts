@@ -37,7 +37,7 @@ const buildRoleCommand = (kind: KindInfo): Verb => ({
     ...(kind.namespaced ? [] : ['--non-resource-url=PATHS']),
     ...writeFlags,
   ],
-  run: async (session) => session.createNamed(kind, { rules: await rulesOf(session) }),
+  run: async (session) => session.createNamed(kind, { rules: await parseRules(session) }),
 });
 
 const buildBindingCommand = (kind: KindInfo): Verb => ({
@@ -75,7 +75,7 @@ export const rbacCreateCommands: readonly Verb[] = [
 ];
 
 /** Returns one rule for each API group. */
-async function rulesOf(session: Session) {
+async function parseRules(session: Session) {
   const { args } = session;
   const requireFlagValues = (flag: string) => {
     if (args.allValues(flag).length === 0) throw new KubectlError(`at least one ${flag} must be specified`);

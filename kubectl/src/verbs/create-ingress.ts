@@ -44,8 +44,8 @@ export const createIngress: Verb = {
       rules: undefinedIfEmpty(hostRules),
       tls: undefinedIfEmpty(tls),
     };
-    const pairs = args.allValues('annotation').map((pair) => splitKeyValue(pair, 'annotation'));
-    const metadata = pairs.length === 0 ? { name } : { name, annotations: Object.fromEntries(pairs) };
+    const annotationPairs = args.allValues('annotation').map((pair) => splitKeyValue(pair, 'annotation'));
+    const metadata = annotationPairs.length === 0 ? { name } : { name, annotations: Object.fromEntries(annotationPairs) };
     await session
       .create(knownKind('networking.k8s.io', 'v1', 'Ingress'), {
         apiVersion: 'networking.k8s.io/v1',

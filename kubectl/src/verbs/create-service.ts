@@ -14,7 +14,7 @@ const buildServiceVerb = (type: string, extraFlags: readonly string[]): Verb => 
     const externalName = type === 'ExternalName' ? args.required('external-name') : undefined;
     const ports = args
       .list('tcp')
-      .map((text) => ({ ...portOf(text), nodePort: args.integer('node-port') || undefined }));
+      .map((text) => ({ ...parsePort(text), nodePort: args.integer('node-port') || undefined }));
     if (ports.length === 0 && clusterIP !== 'None' && externalName === undefined)
       throw new KubectlError('at least one tcp port specifier must be provided');
     const labels = { app: name };
@@ -31,7 +31,7 @@ const buildServiceVerb = (type: string, extraFlags: readonly string[]): Verb => 
   },
 });
 
-function portOf(text: string) {
+function parsePort(text: string) {
   const [, port, target = port] = /^([1-9]\d*)(?::([a-z\d-]+))?$/.exec(text) ?? [];
   if (port === undefined) throw new RefusedError(`--tcp=${text}, which is not like 80 or 80:8080`);
   return {

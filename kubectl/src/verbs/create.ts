@@ -21,7 +21,7 @@ export const create: Verb = {
       const saved = session.args.isEnabled('save-config')
         ? withLastApplied(manifest.object)
         : withUpdatedLastApplied(manifest).object;
-      const newObject = { ...manifest, object: session.recorded(saved) };
+      const newObject = { ...manifest, object: session.withChangeCause(saved) };
       session.report(await session.write('POST', newObject).catch(when('creating', file)), 'created');
     });
     if (manifestCount === 0) throw new KubectlError('no objects passed to create');

@@ -8,7 +8,7 @@ import type { Session, Verb } from '../session.js';
 import { readSelectedObjects } from '../targets.js';
 
 const suffixAlphabet = 'bcdfghjklmnpqrstvwxz2456789';
-const profiles = new Map<string, Container['securityContext']>([
+const securityContextByProfile = new Map<string, Container['securityContext']>([
   ['legacy', undefined],
   ['general', { capabilities: { add: ['SYS_PTRACE'] } }],
   ['netadmin', { capabilities: { add: ['NET_ADMIN', 'NET_RAW'] } }],
@@ -55,7 +55,7 @@ function validateFlags(session: Session): void {
   const { args } = session;
   const [copyName, target, profile = 'legacy'] = ['copy-to', 'target', 'profile'].map((flag) => args.text(flag));
   if (args.positionals.length !== 1) throw new RefusedError('debug without exactly one pod or node');
-  if (!profiles.has(profile)) throw new RefusedError(`--profile=${profile}`);
+  if (!securityContextByProfile.has(profile)) throw new RefusedError(`--profile=${profile}`);
   if (!copyName && args.text('set-image')) throw new KubectlError('--set-image may only be used with --copy-to.');
   if (!copyName && !args.text('image'))
     throw new KubectlError('you must specify --image when not using --copy-to.');
@@ -89,7 +89,7 @@ function chooseContainerName(session: Session): string {
 }
 
 function buildDebugContainer({ args }: Session, baseContainer: Container): Container {
-  const privileges = profiles.get(args.text('profile') ?? 'legacy');
+  const privileges = securityContextByProfile.get(args.text('profile') ?? 'legacy');
   return {
     ...baseContainer,
     image: args.text('image') ?? baseContainer.image ?? args.required('image'),

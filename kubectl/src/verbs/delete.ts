@@ -5,7 +5,7 @@ import { treeFlags } from '../manifests.js';
 import { dryRunFlag, type Session, type Verb } from '../session.js';
 import { listFlags, readObjects, resolveTargets, targetFlags, targetUsage } from '../targets.js';
 
-const policies: Readonly<Record<string, string>> = {
+const propagationPolicies: Readonly<Record<string, string>> = {
   background: 'Background',
   true: 'Background',
   foreground: 'Foreground',
@@ -33,7 +33,7 @@ export const remove: Verb = {
   async run(session) {
     const { args } = session;
     const cascade = args.allValues('cascade').at(-1) ?? 'background';
-    const propagationPolicy = getField(policies, cascade);
+    const propagationPolicy = getField(propagationPolicies, cascade);
     if (propagationPolicy === undefined)
       throw new KubectlError(
         `invalid cascade value (${cascade}). Must be "background", "foreground", or "orphan"`,

@@ -18,7 +18,7 @@ export const describe: Verb = {
   async run(session) {
     const resolvedTargets = await resolveTargets(session, { allowsBareType: true, trustsFiles: true });
     const targets = resolvedTargets.map(({ manifest: _unused, ...target }) => target);
-    const prefixMatches = await prefixedObjects(session, targets);
+    const prefixMatches = await findByNamePrefix(session, targets);
     const objects = prefixMatches.length > 0 ? prefixMatches : await readObjects(session, targets);
     if (objects.length === 0) reportNoResources(session);
     for (const [index, item] of objects.entries()) {
@@ -30,7 +30,7 @@ export const describe: Verb = {
 };
 
 /** In `TYPE NAME`, the name is a prefix if no object has exactly this name. */
-async function prefixedObjects(
+async function findByNamePrefix(
   session: Session,
   [target, secondTarget]: readonly Target[],
 ): Promise<ObjectWithKind[]> {

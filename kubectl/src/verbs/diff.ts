@@ -61,7 +61,7 @@ async function diffObject(
       before: '',
       after: maskedYaml((await session.write('POST', { kind, object })).object),
     });
-  const { [lastAppliedAnnotation]: _record, ...annotations } = object.metadata.annotations ?? {};
+  const { [lastAppliedAnnotation]: _lastApplied, ...annotations } = object.metadata.annotations ?? {};
   const desired = { ...object, metadata: { ...object.metadata, annotations } };
   const liveTarget = { kind, object: live };
   const { type, patch } = threeWayPatch(kind, { original: lastAppliedOf(liveTarget) ?? {}, desired, live }) ?? {};

@@ -5,7 +5,7 @@ import type { Session, Verb } from '../session.js';
 import { deadlineOf, waitForDeletion } from '../until.js';
 import { nodeFlags, setSchedulable } from './cordon.js';
 
-const retryMs = 5_000;
+const retryDelayMs = 5_000;
 
 const controllerKindOf = ({ metadata }: Pod) =>
   metadata.ownerReferences?.find((owner) => owner.controller)?.kind;
@@ -48,11 +48,11 @@ export const drain: Verb = {
   fieldManager: 'kubectl',
   async run(session) {
     const graceSeconds = session.args.integer('grace-period') ?? -1;
-    const pending: string[] = [];
+    const undrainedNodes: string[] = [];
     for (const node of await setSchedulable(session, false)) {
       const { name } = node.object.metadata;
       const deadlineMs = deadlineOf(session);
-      const { pods, failures } = await podsToEvict(session, name);
+      const { pods, failures } = await findPodsToEvict(session, name);
       await Promise.all(
         pods.map((pod) =>
           evict(session, pod, { deadlineMs, graceSeconds }).catch((error: unknown) =>
@@ -68,14 +68,14 @@ export const drain: Verb = {
         session.errors.push(
           new KubectlError(failures.join('\n'), { prefix: '', amongOthers: joinErrors(failures) }),
         );
-        pending.push(name);
+        undrainedNodes.push(name);
       }
     }
-    if (pending.length > 0) session.warn(['There are pending nodes to be drained:', ...pending].join('\n '));
+    if (undrainedNodes.length > 0) session.warn(['There are pending nodes to be drained:', ...undrainedNodes].join('\n '));
   },
 };
 
-async function podsToEvict(session: Session, node: string): Promise<{ pods: Pod[]; failures: string[] }> {
+async function findPodsToEvict(session: Session, node: string): Promise<{ pods: Pod[]; failures: string[] }> {
   const { items } = await session.client.for<Pod>(podKind).list({ fieldSelector: `spec.nodeName=${node}` });
   const pods = items.filter(
     ({ metadata }) => metadata.annotations?.['kubernetes.io/config.mirror'] === undefined,
@@ -135,7 +135,7 @@ async function evict(
         .then(() => false, shouldRetry))
     )
       break;
-    await timers.sleep(Math.max(0, Math.min(retryMs, deadlineMs - clock.monotonicMs())));
+    await timers.sleep(Math.max(0, Math.min(retryDelayMs, deadlineMs - clock.monotonicMs())));
     if (clock.monotonicMs() >= deadlineMs)
       throw new KubectlError(`${errorPrefix}: global timeout reached: ${session.args.text('timeout')}`);
   }

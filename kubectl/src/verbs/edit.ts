@@ -82,7 +82,7 @@ async function save(
       'the file must hold one object, with the same apiVersion, kind, namespace and name',
     );
   const { type, patch } =
-    threeWayPatch(kind, { original: object, desired: session.recorded(editedObject), live: object }) ?? {};
+    threeWayPatch(kind, { original: object, desired: session.withChangeCause(editedObject), live: object }) ?? {};
   if (type === undefined) session.report({ kind, object }, 'skipped');
   else session.report(await session.patch({ kind, object }, type, patch, 'Strict'), 'edited');
 }

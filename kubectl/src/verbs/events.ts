@@ -20,7 +20,7 @@ export const events: Verb = {
     const options = { namespace, fieldSelector: await subjectSelector(session) };
     const table = createTableFormatter(args);
     const visibleColumns = (row: string[]) => row.slice(namespace === undefined ? 0 : 1);
-    const print = (batch: readonly Event[]) => {
+    const printEvents = (batch: readonly Event[]) => {
       const rows = batch
         .filter(({ type = '' }) => types.length === 0 || types.includes(type.toLowerCase()))
         .map((event) => cellsOf(event, context.clock.nowMs()));
@@ -31,13 +31,13 @@ export const events: Verb = {
     const client = session.client.for<Event>(eventKind);
     const { items, resourceVersion } = await client.list(options);
     if (args.isEnabled('watch')) {
-      for (const event of items) print([event]);
+      for (const event of items) printEvents([event]);
       for await (const { type, object } of client.watch(
         { ...options, resourceVersion },
         new AbortController().signal,
       ))
-        if (type === 'ADDED' || type === 'MODIFIED') print([object]);
-    } else if (print(sortOldestFirst(items)) === 0)
+        if (type === 'ADDED' || type === 'MODIFIED') printEvents([object]);
+    } else if (printEvents(sortOldestFirst(items)) === 0)
       session.warn(
         namespace === undefined ? 'No events found.' : `No events found in ${namespace} namespace.`,
       );

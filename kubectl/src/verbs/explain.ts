@@ -97,15 +97,15 @@ async function fetchSchemas(session: Session, { group, version }: KindInfo): Pro
 }
 
 function fieldAt(schemas: Schemas, { group, kind }: KindInfo, path: readonly string[]): Schema {
-  const root = [...schemas.values()].find((schema) =>
+  const rootSchema = [...schemas.values()].find((schema) =>
     schema['x-kubernetes-group-version-kind']?.some((gvk) => gvk.group === group && gvk.kind === kind),
   );
-  if (root === undefined) throw new KubectlError(`the server has no schema of ${kind}`);
+  if (rootSchema === undefined) throw new KubectlError(`the server has no schema of ${kind}`);
   return path.reduce((parent, name) => {
     const field = new Map(Object.entries(elementOf(schemas, parent).properties ?? {})).get(name);
     if (field === undefined) throw new KubectlError(`field "${name}" does not exist`);
     return field;
-  }, root);
+  }, rootSchema);
 }
 
 /** Follows references, lists and maps to the schema that has fields. */

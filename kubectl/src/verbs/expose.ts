@@ -46,7 +46,7 @@ export const expose: Verb = {
           externalIPs: args.text('external-ip') && args.allValues('external-ip').slice(-1),
           sessionAffinity: args.text('session-affinity'),
           selector,
-          ports: portsOf(session, source),
+          ports: buildServicePorts(session, source),
         };
         const labels = parseLabels(args.text('labels')) ?? metadata.labels;
         const name = args.text('name') ?? metadata.name.slice(0, 63);
@@ -61,7 +61,7 @@ export const expose: Verb = {
     ),
 };
 
-function portsOf({ args }: Session, source: ObjectWithKind) {
+function buildServicePorts({ args }: Session, source: ObjectWithKind) {
   const service: Service = source.object;
   const declaredPorts =
     source.kind === serviceKind

@@ -45,8 +45,8 @@ export const get: Verb = {
       if (args.text('sort-by')) throw new RefusedError('--sort-by with --watch-only, where it has no effect');
       args.add('watch', 'true');
     }
-    const raw = args.text('raw');
-    if (raw !== undefined) return printRaw(session, raw);
+    const rawPath = args.text('raw');
+    if (rawPath !== undefined) return printRaw(session, rawPath);
     const printer = createListPrinter(context.terminal, args);
     if (args.text('template') && args.isEnabled('show-labels'))
       throw new RefusedError('--show-labels with --template');
@@ -77,10 +77,10 @@ async function printRaw(session: Session, path: string): Promise<void> {
   if (args.text('output')) throw new KubectlError('--raw and --output are mutually exclusive');
   if (!path.startsWith('/')) throw new KubectlError('--raw must be a path that begins with /');
   const [route = path, ...search] = path.split('?');
-  const pairs = [...new URLSearchParams(search.join('?'))];
+  const queryPairs = [...new URLSearchParams(search.join('?'))];
   // `query` holds one value per name, so a path with a repeated parameter is sent unchanged.
   const request =
-    new Map(pairs).size < pairs.length ? { path } : { path: route, query: Object.fromEntries(pairs) };
+    new Map(queryPairs).size < queryPairs.length ? { path } : { path: route, query: Object.fromEntries(queryPairs) };
   for await (const bytes of session.streamChunks({ method: 'GET', ...request })) context.terminal.write(bytes);
 }
 

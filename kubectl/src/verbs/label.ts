@@ -1,7 +1,7 @@
 import { deepEqual, jsonText, labelValueDetails } from '@kubelab/api';
 import { splitKeyValue } from '../arguments.js';
 import { KubectlError, RefusedError } from '../contract.js';
-import { pairs as sortedPairs } from '../describe/layout.js';
+import { formatPairs as sortedPairs } from '../describe/layout.js';
 import { type ObjectWithKind, type Session, type Verb, writeFlags } from '../session.js';
 import {
   listFlags,
@@ -93,15 +93,15 @@ function parseChanges(session: Session, metadataKind: string): { words: string[]
   refuseAllWithSelector(session);
   if (changeArgs.length === 0) throw new KubectlError(`at least one ${metadataKind} update is required`);
   const newValues = new Map(changeArgs.filter((text) => text.includes('=')).map((text) => splitKeyValue(text, metadataKind)));
-  const removed = changeArgs.filter((text) => !text.includes('=')).map((text) => text.slice(0, -1));
-  const setAndRemovedKeys = removed.filter((key) => newValues.has(key)).join(', ');
+  const removedKeys = changeArgs.filter((text) => !text.includes('=')).map((text) => text.slice(0, -1));
+  const setAndRemovedKeys = removedKeys.filter((key) => newValues.has(key)).join(', ');
   if (setAndRemovedKeys !== '')
     throw new KubectlError(
       metadataKind === 'label'
         ? 'can not both modify and remove a label in the same command'
         : `can not both modify and remove the following annotation(s) in the same command: ${setAndRemovedKeys}`,
     );
-  return { words, changes: [...newValues, ...removed.map((key): Change => [key, null])] };
+  return { words, changes: [...newValues, ...removedKeys.map((key): Change => [key, null])] };
 }
 
 /** Names the keys that already have another value, unless `--overwrite` allows replacing it. */

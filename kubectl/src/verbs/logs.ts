@@ -40,7 +40,7 @@ export const logs: Verb = {
       throw new KubectlError('--tail must be greater than or equal to -1');
     if (args.text('since') && args.text('since-time'))
       throw new KubectlError('at most one of `sinceTime` or `sinceSeconds` may be specified');
-    const sources = (await podsOf(session)).flatMap((pod) =>
+    const sources = (await selectPods(session)).flatMap((pod) =>
       selectContainers(session, pod).map((container) => ({ pod, container })),
     );
     const tail = args.integer('tail') ?? (args.text('selector') === undefined ? -1 : selectorTailLines);
@@ -56,7 +56,7 @@ export const logs: Verb = {
       sinceSeconds: sinceMs ? String(Math.round(sinceMs / 1_000)) : undefined,
     };
     const { write } = session.context.terminal;
-    const print = async ({ pod, container }: (typeof sources)[number]) => {
+    const printLog = async ({ pod, container }: (typeof sources)[number]) => {
       const request = { method: 'GET', path: podPath(pod, 'log'), query: { ...query, container } } as const;
       const prefix =
         args.isEnabled('prefix') || args.isEnabled('all-pods') ? `[pod/${pod.metadata.name}/${container}] ` : '';
@@ -64,12 +64,12 @@ export const logs: Verb = {
         for await (const bytes of session.streamChunks(request)) write(bytes);
       else for await (const line of session.streamLines(request)) write(encoder.encode(prefix + line));
     };
-    if (args.isEnabled('follow')) await Promise.all(sources.map(print));
-    else for (const source of sources) await print(source);
+    if (args.isEnabled('follow')) await Promise.all(sources.map(printLog));
+    else for (const source of sources) await printLog(source);
   },
 };
 
-async function podsOf(session: Session): Promise<Pod[]> {
+async function selectPods(session: Session): Promise<Pod[]> {
   const { args, namespace } = session;
   const labelSelector = args.text('selector');
   if (labelSelector === undefined) {

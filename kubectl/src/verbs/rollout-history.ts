@@ -3,7 +3,7 @@ import { KubectlError } from '../contract.js';
 import { flattenLines } from '../describe/layout.js';
 import { templateLines } from '../describe/pod.js';
 import { typeName } from '../printers.js';
-import { type Revision, requireRollouts, revisionsOf } from '../revisions.js';
+import { type Revision, requireRollouts, listRevisions } from '../revisions.js';
 import type { ObjectWithKind, Verb } from '../session.js';
 import { readSelectedObjects, selectorFlags } from '../targets.js';
 
@@ -16,7 +16,7 @@ export const rolloutHistory: Verb = {
   run: async (session) =>
     session.tryEach(await readSelectedObjects(session, { allowsBareType: true }), async (workload) => {
       requireRollouts(workload, 'history viewer');
-      const revisions = await revisionsOf(session, workload);
+      const revisions = await listRevisions(session, workload);
       const revisionNumber = session.args.integer('revision') ?? 0;
       const selectedRevision = revisions.find(({ number }) => number === revisionNumber);
       if (revisionNumber !== 0 && revisions.length > 0 && !selectedRevision)

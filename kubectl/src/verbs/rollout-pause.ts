@@ -18,20 +18,20 @@ export const rolloutResume: Verb = {
   run: (session) => setPaused(session, false),
 };
 
-async function setPaused(session: Session, paused: boolean): Promise<void> {
+async function setPaused(session: Session, shouldPause: boolean): Promise<void> {
   const workloads = await readSelectedObjects(session, { allowsBareType: true });
   if (workloads.length === 0) reportNoResources(session);
-  if (!paused) session.shortenErrors();
+  if (!shouldPause) session.shortenErrors();
   await session.tryEach(workloads, async (workload) => {
     const { metadata, spec }: Deployment = workload.object;
     const errorPrefix = `error: ${qualifiedResource(workload.kind)} "${metadata.name}"`;
     if (workload.kind !== deploymentKind)
-      throw new KubectlError(`${errorPrefix} ${paused ? 'pausing' : 'resuming'} is not supported`);
-    if ((spec?.paused ?? false) === paused)
-      throw new KubectlError(`${errorPrefix} is ${paused ? 'already' : 'not'} paused`);
+      throw new KubectlError(`${errorPrefix} ${shouldPause ? 'pausing' : 'resuming'} is not supported`);
+    if ((spec?.paused ?? false) === shouldPause)
+      throw new KubectlError(`${errorPrefix} is ${shouldPause ? 'already' : 'not'} paused`);
     session.report(
-      await session.patch(workload, 'merge', { spec: { paused: paused || null } }).catch(rethrowAsFailure('patch:')),
-      paused ? 'paused' : 'resumed',
+      await session.patch(workload, 'merge', { spec: { paused: shouldPause || null } }).catch(rethrowAsFailure('patch:')),
+      shouldPause ? 'paused' : 'resumed',
     );
   });
 }

@@ -5,7 +5,7 @@ import { hasRollouts } from '../revisions.js';
 import type { Verb } from '../session.js';
 import { readSelectedObjects, reportNoResources, selectorFlags } from '../targets.js';
 
-const restartedAt = 'kubectl.kubernetes.io/restartedAt';
+const restartedAtKey = 'kubectl.kubernetes.io/restartedAt';
 
 export const rolloutRestart: Verb = {
   name: 'rollout restart',
@@ -21,11 +21,11 @@ export const rolloutRestart: Verb = {
       if (spec?.paused)
         throw new KubectlError(`${subject} can't restart paused deployment (run rollout resume first)`);
       const now = timestamp(session.context.clock.nowMs());
-      if (spec?.template.metadata?.annotations?.[restartedAt] === now)
+      if (spec?.template.metadata?.annotations?.[restartedAtKey] === now)
         throw new KubectlError(
           `failed to create patch for ${metadata.name}: if restart has already been triggered within the past second, please wait before attempting to trigger another`,
         );
-      const patch = { spec: { template: { metadata: { annotations: { [restartedAt]: now } } } } };
+      const patch = { spec: { template: { metadata: { annotations: { [restartedAtKey]: now } } } } };
       session.report(await session.patch(workload, 'merge', patch).catch(rethrowAsFailure('patch:')), 'restarted');
     });
   },

@@ -60,7 +60,7 @@ function deploymentProgress({ metadata: { name }, spec, status }: Deployment, st
 }
 
 function daemonSetProgress({ metadata: { name }, spec, status }: DaemonSet, stage: RolloutStage): string {
-  requireRolling(spec?.updateStrategy?.type);
+  requireRollingUpdate(spec?.updateStrategy?.type);
   const {
     desiredNumberScheduled: desiredCount = 0,
     updatedNumberScheduled: updated = 0,
@@ -73,7 +73,7 @@ function daemonSetProgress({ metadata: { name }, spec, status }: DaemonSet, stag
 }
 
 function statefulSetProgress({ spec, status }: StatefulSet, stage: RolloutStage): string {
-  requireRolling(spec?.updateStrategy?.type);
+  requireRollingUpdate(spec?.updateStrategy?.type);
   const {
     readyReplicas: readyCount = 0,
     updatedReplicas: updated = 0,
@@ -93,7 +93,7 @@ function statefulSetProgress({ spec, status }: StatefulSet, stage: RolloutStage)
     : `Waiting for statefulset rolling update to complete ${updated} pods at revision ${updateRevision}...`;
 }
 
-function requireRolling(strategy: string | undefined): void {
+function requireRollingUpdate(strategy: string | undefined): void {
   if (strategy !== 'RollingUpdate')
     throw new KubectlError('rollout status is only available for RollingUpdate strategy type');
 }

@@ -3,7 +3,7 @@ import { KubectlError } from '../contract.js';
 import { flattenLines } from '../describe/layout.js';
 import { templateLines } from '../describe/pod.js';
 import { lastAppliedAnnotation } from '../last-applied.js';
-import { type Revision, requireRollouts, revisionsOf } from '../revisions.js';
+import { type Revision, requireRollouts, listRevisions } from '../revisions.js';
 import { type ObjectWithKind, type Session, type Verb, writeFlags } from '../session.js';
 import { readSelectedObjects, selectorFlags } from '../targets.js';
 
@@ -33,7 +33,7 @@ async function undo(session: Session, workload: ObjectWithKind): Promise<string>
   requireRollouts(workload, 'rollbacker');
   const { kind, metadata, spec }: Deployment = workload.object;
   const isDeployment = kind === 'Deployment';
-  const revisions = await revisionsOf(session, workload);
+  const revisions = await listRevisions(session, workload);
   const toRevision = session.args.integer('to-revision') ?? 0;
   const revision = toRevision ? revisions.find(({ number }) => number === toRevision) : revisions.at(-2);
   if (revision === undefined && toRevision)
@@ -46,16 +46,16 @@ async function undo(session: Session, workload: ObjectWithKind): Promise<string>
     );
   // The data of a ControllerRevision is a patch that restores that revision.
   const patch = isDeployment ? rollbackPatch(workload.object, revision) : revision.object.data;
-  const restored: Partial<Deployment> = strategicMergePatch(workload.kind.schema, workload.object, patch);
+  const restoredObject: Partial<Deployment> = strategicMergePatch(workload.kind.schema, workload.object, patch);
   if (session.dryRun === 'client') {
-    const lines = flattenLines(templateLines((isDeployment ? revision.object : restored).spec?.template));
+    const lines = flattenLines(templateLines((isDeployment ? revision.object : restoredObject).spec?.template));
     return `${isDeployment ? '' : 'will roll back to '}${lines.join('\n')}\n`;
   }
   if (spec?.paused)
     throw new KubectlError(
       "you cannot rollback a paused deployment; resume it first with 'kubectl rollout resume' and try again",
     );
-  if (deepEqual(restored.spec?.template, spec?.template))
+  if (deepEqual(restoredObject.spec?.template, spec?.template))
     return `skipped rollback (current template already matches revision ${toRevision})`;
   await session.patch(workload, 'strategic', patch).catch((error: unknown) => {
     throw error instanceof ApiError

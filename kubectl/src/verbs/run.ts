@@ -72,7 +72,7 @@ async function createPodAndService(session: Session, pod: KubeObject): Promise<v
     throw new RefusedError('--expose for an attached pod');
   const { name, labels: selector } = podFromFlags(session).metadata;
   // kubectl creates the pod first, but reports it last.
-  const createdPod = await session.write('POST', session.placed(podKind, pod));
+  const createdPod = await session.write('POST', session.withNamespace(podKind, pod));
   await session.create(serviceKind, {
     apiVersion: 'v1',
     kind: 'Service',

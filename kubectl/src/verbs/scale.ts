@@ -36,7 +36,7 @@ export const scale: Verb = {
 };
 
 async function setReplicas(session: Session, workload: ObjectWithKind, replicas: number): Promise<void> {
-  const { namespace, name, annotations } = session.recorded(workload.object).metadata;
+  const { namespace, name, annotations } = session.withChangeCause(workload.object).metadata;
   const path = `${objectPath(workload.kind, namespace, name)}/scale`;
   const expectedReplicas = session.args.integer('current-replicas') ?? -1;
   if (expectedReplicas === -1) {

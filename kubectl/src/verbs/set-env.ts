@@ -35,14 +35,14 @@ export const setEnv: Verb = {
     ];
     if (changes.length + addedVariables.length === 0 && !args.isEnabled('list'))
       throw new RefusedError('set env without a variable');
-    const prefixed = addedVariables.map((variable) => ({
+    const prefixedVariables = addedVariables.map((variable) => ({
       ...variable,
       name: (args.text('prefix') ?? '') + variable.name,
     }));
     const updatedEnv = (currentEnv: readonly EnvVar[] = []) => {
       // If a name has several values, the first is used.
-      const mergedVariables = [...currentEnv, ...prefixed].map(
-        (variable) => prefixed.find(({ name }) => name === variable.name) ?? variable,
+      const mergedVariables = [...currentEnv, ...prefixedVariables].map(
+        (variable) => prefixedVariables.find(({ name }) => name === variable.name) ?? variable,
       );
       return [...new Set(mergedVariables)].filter(({ name }) => !changes.includes(`${name}-`));
     };

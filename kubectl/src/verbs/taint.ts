@@ -14,11 +14,11 @@ export const taint: Verb = {
     const [objectArgs, changes] = splitObjectsAndChanges(args.positionals, 'taint', /[=:]|-$/);
     if (changes.length === 0) throw new KubectlError('at least one taint update is required');
     const addedTaints = changes.filter((taintArg) => !taintArg.endsWith('-')).map((taintArg) => parseTaint(session, taintArg));
-    const removed = changes.filter((taintArg) => taintArg.endsWith('-')).map((taintArg) => parseTaint(session, taintArg));
+    const removedTaints = changes.filter((taintArg) => taintArg.endsWith('-')).map((taintArg) => parseTaint(session, taintArg));
     const [type = '', ...nodeNames] = objectArgs;
     if (findResourceByName(type) !== nodeKind)
       throw new KubectlError(`invalid resource type ${type}, only node types are supported`);
-    const contradictoryTaints = removed
+    const contradictoryTaints = removedTaints
       .filter((change) => addedTaints.some((other) => matchesTaint(change, other)))
       .map(({ key, effect }) => `${key}=${effect}`);
     if (contradictoryTaints.length > 0)
@@ -31,25 +31,25 @@ export const taint: Verb = {
     await session.tryEach(await readSelectedObjects(session, { objectArgs }), async (node) => {
       const { name } = node.object.metadata;
       const currentTaints = (await session.client.for<Node>(nodeKind).get(undefined, name)).spec?.taints ?? [];
-      const nodeHasTaint = (change: Taint) => currentTaints.some((present) => matchesTaint(change, present));
+      const nodeHasTaint = (change: Taint) => currentTaints.some((existingTaint) => matchesTaint(change, existingTaint));
       const conflictingKeys = addedTaints.filter(nodeHasTaint).map(({ key }) => key);
       if (conflictingKeys.length > 0 && !args.isEnabled('overwrite'))
         throw new KubectlError(
           `node ${name} already has ${conflictingKeys} taint(s) with same effect(s) and --overwrite is false`,
         );
-      const missingTaint = removed.find((change) => !nodeHasTaint(change));
+      const missingTaint = removedTaints.find((change) => !nodeHasTaint(change));
       if (missingTaint !== undefined)
         throw new KubectlError(`taint "${missingTaint.key}${missingTaint.effect && `:${missingTaint.effect}`}" not found`);
-      const remaining = currentTaints.filter(
-        (present) => ![...addedTaints, ...removed].some((change) => matchesTaint(change, present)),
+      const keptTaints = currentTaints.filter(
+        (existingTaint) => ![...addedTaints, ...removedTaints].some((change) => matchesTaint(change, existingTaint)),
       );
-      const taints = [...addedTaints, ...remaining];
-      const patched = await session.patch(node, 'merge', {
+      const taints = [...addedTaints, ...keptTaints];
+      const patchedNode = await session.patch(node, 'merge', {
         spec: { taints: taints.length > 0 ? taints : null },
       });
-      if (args.isEnabled('overwrite') || (addedTaints.length > 0 && removed.length > 0))
-        session.reportWithoutDryRunNote(patched, 'modified');
-      else session.reportWithoutDryRunNote(patched, addedTaints.length > 0 ? 'tainted' : 'untainted');
+      if (args.isEnabled('overwrite') || (addedTaints.length > 0 && removedTaints.length > 0))
+        session.reportWithoutDryRunNote(patchedNode, 'modified');
+      else session.reportWithoutDryRunNote(patchedNode, addedTaints.length > 0 ? 'tainted' : 'untainted');
     });
   },
 };

@@ -42,7 +42,7 @@ export const topNode: Verb = {
       const cells = [cpuText(sum.cpu), share('cpu'), memoryText(sum.memory), share('memory')];
       return { ...sum, cells: [name, ...(usage === undefined ? cells.fill('<unknown>') : cells)] };
     });
-    print(session, ['NAME', 'CPU(cores)', 'CPU(%)', 'MEMORY(bytes)', 'MEMORY(%)'], rows);
+    printTable(session, ['NAME', 'CPU(cores)', 'CPU(%)', 'MEMORY(bytes)', 'MEMORY(%)'], rows);
   },
 };
 
@@ -80,7 +80,7 @@ export const topPod: Verb = {
             containers.map(({ usage }) => usage),
           );
     });
-    print(
+    printTable(
       session,
       ['NAMESPACE', ...(args.isEnabled('containers') ? ['POD'] : []), 'NAME', 'CPU(cores)', 'MEMORY(bytes)'].slice(
         firstColumn,
@@ -115,7 +115,7 @@ function total(usages: readonly Usage[]) {
   return { cpu: sum('cpu'), memory: sum('memory') };
 }
 
-function print(session: Session, titles: readonly string[], rows: readonly Row[]): void {
+function printTable(session: Session, titles: readonly string[], rows: readonly Row[]): void {
   const sortKey = session.args.text('sort-by');
   if (sortKey !== undefined && sortKey !== 'cpu' && sortKey !== 'memory')
     throw new KubectlError('--sort-by accepts only cpu or memory');

@@ -65,9 +65,9 @@ function parseCondition(text: string): (object: KubeObject) => boolean {
 
 function parseJsonPathCondition(text: string): (object: KubeObject) => boolean {
   const example = "--for=jsonpath='{.status.readyReplicas}'";
-  const [path, quoted, extraPart] = text.split(/(?<!=)=(?!=)/);
+  const [path, quotedValue, extraPart] = text.split(/(?<!=)=(?!=)/);
   if (extraPart !== undefined) throw new KubectlError(`jsonpath wait format must be ${example}=3 or ${example}`);
-  const expectedValue = quoted?.replace(/^['"]+|['"]+$/g, '');
+  const expectedValue = quotedValue?.replace(/^['"]+|['"]+$/g, '');
   if (expectedValue === '')
     throw new KubectlError(`jsonpath wait has to have a value after equal sign, like ${example}=3`);
   if (!path) throw new KubectlError('jsonpath expression cannot be empty');

@@ -10,7 +10,7 @@ import { cpuMetric } from './rules/conditions.js';
  * annotations.
  */
 
-const prefix = 'autoscaling.alpha.kubernetes.io/';
+const annotationPrefix = 'autoscaling.alpha.kubernetes.io/';
 
 /** The field that holds a metric's values: `target` in the spec, and `current` in the status. */
 type Side = 'target' | 'current';
@@ -45,12 +45,12 @@ const valueAt = (root: unknown, path: string) =>
 function metricToV1(metric: JsonObject, side: Side): JsonObject {
   const v1Metric: JsonObject = { type: metric.type };
   for (const [source, v1FieldNames] of sources.filter(([name]) => name in metric)) {
-    const required =
+    const requiredField =
       side === 'current' || source === 'object' ? v1FieldNames.find((name) => name.endsWith('Value')) : undefined;
     v1Metric[source] = Object.fromEntries(
       v1FieldNames.map((name) => {
         const value =
-          valueAt(metric[source], v2PathByV1Field[name].replace('*', side)) ?? (name === required ? '0' : undefined);
+          valueAt(metric[source], v2PathByV1Field[name].replace('*', side)) ?? (name === requiredField ? '0' : undefined);
         return [
           name.replace('*', side),
           name === 'target' ? { kind: '', name: '', ...fieldsOf(value) } : value,
@@ -137,7 +137,7 @@ export function autoscalerToV1(object: KubeObject): KubeObject {
 export function autoscalerFromV1(object: KubeObject): KubeObject {
   const { targetCPUUtilizationPercentage: target, ...spec } = fieldsOf(object.spec);
   const { currentCPUUtilizationPercentage: currentCpu, ...status } = fieldsOf(object.status);
-  const textOf = (name: string) => object.metadata.annotations?.[prefix + name] ?? 'null';
+  const textOf = (name: string) => object.metadata.annotations?.[annotationPrefix + name] ?? 'null';
   const parseMetrics = (name: string, side: Side) =>
     listOf(JSON.parse(textOf(name))).map((v1Metric) => metricFromV1(v1Metric, side));
   const metrics = decodeAnnotation('MetricSpec', () => parseMetrics('metrics', 'target'));
@@ -192,7 +192,7 @@ function withAnnotations(
   const { annotations: existingAnnotations, ...metadata } = object.metadata;
   const annotations = { ...existingAnnotations };
   for (const [name, value] of Object.entries(values))
-    if (Array.isArray(value) && value.length === 0) delete annotations[prefix + name];
-    else annotations[prefix + name] = JSON.stringify(value);
+    if (Array.isArray(value) && value.length === 0) delete annotations[annotationPrefix + name];
+    else annotations[annotationPrefix + name] = JSON.stringify(value);
   return Object.keys(annotations).length === 0 ? metadata : { ...metadata, annotations };
 }

@@ -236,7 +236,7 @@ class Decoder {
         return value;
       }
       case 'quantity':
-        return this.#quantity(value);
+        return this.#decodeQuantity(value);
       case 'intOrString':
         return typeof value === 'string' ? value : this.#scalar('int32', value);
       default:
@@ -244,7 +244,7 @@ class Decoder {
     }
   }
 
-  #quantity(value: unknown): string {
+  #decodeQuantity(value: unknown): string {
     const text = typeof value === 'object' ? '' : String(value).trim();
     const quantity = parseQuantity(text);
     if (quantity === undefined) throw this.#badRequest(quantityError(text));

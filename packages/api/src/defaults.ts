@@ -103,7 +103,7 @@ function defaultableFields(typeName: string): readonly { name: string; type: Fie
 
 /** Non-pointer struct fields: Go always serializes them, even when they are empty. */
 function structFields(typeName: string): readonly string[] {
-  return goType(typeName).present.flatMap(({ name, type }) =>
+  return goType(typeName).alwaysPresent.flatMap(({ name, type }) =>
     type.is === 'object' && name !== 'metadata' && name !== 'status' ? [name] : [],
   );
 }

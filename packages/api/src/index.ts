@@ -34,7 +34,7 @@ export { type FailedOperation, jsonPatch } from './patch/json-patch.js';
 export {
   applyIntent,
   mergeIntent,
-  repeatedItem,
+  duplicateItemMessage,
   trackUpdate,
   type WriteContext,
 } from './patch/managed-fields.js';
@@ -71,7 +71,7 @@ export {
 export {
   allocatedClaimFinalizer,
   isReservedFor,
-  resourceClaimSource,
+  resolveResourceClaim,
   taintsDevice,
   withReservation,
 } from './shared/resource-claims.js';
@@ -117,7 +117,7 @@ export {
   standardIp,
 } from './values/ip.js';
 export { formatAge, generateName, microTimestamp, stableHash, timestamp } from './values/names.js';
-export { type PemBlock, pemBlocks } from './values/pem.js';
+export { type PemBlock, parsePemBlocks } from './values/pem.js';
 export {
   addQuantities,
   compareQuantities,
@@ -126,7 +126,7 @@ export {
   quantityValue,
   subtractQuantities,
 } from './values/quantity.js';
-export { compilePattern, programSize } from './values/regex.js';
+export { compilePattern, estimateProgramSize } from './values/regex.js';
 export { type CronFields, parseCron, ScheduleError } from './values/schedule.js';
 export * from './version.js';
 export {

@@ -53,7 +53,7 @@ export function buildKindRows(): (KindRow & Partial<KindInfo>)[] {
     // Skips a kind that is not generated yet. This must not throw, because `npm run generate` also loads this
     // file.
     if (line === undefined) return [];
-    const published = parseResource(line);
-    return { ...published, ...facts, subresources: published.subresources.map(withRbacVerbs) };
+    const openApiRow = parseResource(line);
+    return { ...openApiRow, ...facts, subresources: openApiRow.subresources.map(withRbacVerbs) };
   });
 }

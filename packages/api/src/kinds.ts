@@ -7,11 +7,11 @@ import { buildKindRows } from './kind-rows.js';
 import type { Versioned } from './version.js';
 
 const allVerbs = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch'] as const;
-const readWrite = ['get', 'patch', 'update'] as const;
-const status: SubresourceInfo = { name: 'status', verbs: readWrite };
+const readWriteVerbs = ['get', 'patch', 'update'] as const;
+const status: SubresourceInfo = { name: 'status', verbs: readWriteVerbs };
 const scale: SubresourceInfo = {
   name: 'scale',
-  verbs: readWrite,
+  verbs: readWriteVerbs,
   group: 'autoscaling',
   version: 'v1',
   kind: 'Scale',
@@ -42,7 +42,7 @@ function defineKind(fields: KindDefinition): KindInfo {
 
 const coreKind = (kind: string, resource: string, overrides: Partial<KindInfo> = {}) =>
   defineKind({ group: '', version: 'v1', kind, resource, ...overrides });
-const review = (group: string, kind: string, resource: string, namespaced = false) =>
+const reviewKind = (group: string, kind: string, resource: string, namespaced = false) =>
   defineKind({ group, version: 'v1', kind, resource, namespaced, verbs: ['create'] });
 
 const builtInKinds = buildKindRows().map(defineKind);
@@ -95,12 +95,12 @@ export const viewKinds: readonly KindInfo[] = builtInKinds.filter((kind) => kind
 
 /** Review kinds, such as SubjectAccessReview. The apiserver evaluates them but does not store them. */
 export const reviewKinds: readonly KindInfo[] = [
-  review('authentication.k8s.io', 'SelfSubjectReview', 'selfsubjectreviews'),
-  review('authentication.k8s.io', 'TokenReview', 'tokenreviews'),
-  review('authorization.k8s.io', 'LocalSubjectAccessReview', 'localsubjectaccessreviews', true),
-  review('authorization.k8s.io', 'SelfSubjectAccessReview', 'selfsubjectaccessreviews'),
-  review('authorization.k8s.io', 'SelfSubjectRulesReview', 'selfsubjectrulesreviews'),
-  review('authorization.k8s.io', 'SubjectAccessReview', 'subjectaccessreviews'),
+  reviewKind('authentication.k8s.io', 'SelfSubjectReview', 'selfsubjectreviews'),
+  reviewKind('authentication.k8s.io', 'TokenReview', 'tokenreviews'),
+  reviewKind('authorization.k8s.io', 'LocalSubjectAccessReview', 'localsubjectaccessreviews', true),
+  reviewKind('authorization.k8s.io', 'SelfSubjectAccessReview', 'selfsubjectaccessreviews'),
+  reviewKind('authorization.k8s.io', 'SelfSubjectRulesReview', 'selfsubjectrulesreviews'),
+  reviewKind('authorization.k8s.io', 'SubjectAccessReview', 'subjectaccessreviews'),
 ];
 
 /** The state of control plane components. It is served, but not stored. */

@@ -61,7 +61,7 @@ export interface Field {
 
 export type ObjectType = ReadonlyMap<string, Field>;
 
-const parsed = new Map<string, ObjectType>();
+const typeCache = new Map<string, ObjectType>();
 /** Types that are made when they are first used. */
 const lazyTypes = new Map<string, () => ObjectType>();
 const emptyType: ObjectType = new Map();
@@ -71,12 +71,12 @@ const emptyType: ObjectType = new Map();
  * that programs start quickly.
  */
 export function objectType(name: string): ObjectType {
-  const cachedType = parsed.get(name);
+  const cachedType = typeCache.get(name);
   if (cachedType !== undefined) return cachedType;
   const buildType = lazyTypes.get(name);
   if (buildType !== undefined) {
     const builtType = buildType();
-    parsed.set(name, builtType);
+    typeCache.set(name, builtType);
     return builtType;
   }
   const text = table[name];
@@ -89,7 +89,7 @@ export function objectType(name: string): ObjectType {
           return [field.name, field] as const;
         }),
   );
-  parsed.set(name, fields);
+  typeCache.set(name, fields);
   return fields;
 }
 
@@ -105,7 +105,7 @@ export function defineType(name: string, buildType: () => ObjectType): void {
 export function unregisterTypes(names: readonly string[]): void {
   for (const name of names) {
     lazyTypes.delete(name);
-    parsed.delete(name);
+    typeCache.delete(name);
   }
 }
 

@@ -17,11 +17,11 @@ t.test('64-bit integers are exact, everything else is as in JSON.parse', async (
     ['{"\\u00015":1234567890123456789, "a\\"b": "\\\\"}', { '\u00015': largeInteger, 'a"b': '\\' }],
     ['{"__proto__":1234567890123456789}', JSON.parse('{"__proto__":0}')],
   ] as const) {
-    const parsed = parseExact(text);
-    if (text.includes('__proto__')) t.equal(jsonText(parsed), text);
-    else t.strictSame(parsed, value, text);
-    t.strictSame(parseExact(jsonText(parsed)), parsed, `${text}, written`);
-    t.strictSame(parseExact(jsonText(parsed, 2)), parsed, `${text}, indented`);
+    const parsedValue = parseExact(text);
+    if (text.includes('__proto__')) t.equal(jsonText(parsedValue), text);
+    else t.strictSame(parsedValue, value, text);
+    t.strictSame(parseExact(jsonText(parsedValue)), parsedValue, `${text}, written`);
+    t.strictSame(parseExact(jsonText(parsedValue, 2)), parsedValue, `${text}, indented`);
   }
   t.throws(() => parseExact('{"a":1234567890123456789'), SyntaxError);
   t.equal(jsonText({ a: undefined, b: [largeInteger] }), '{"b":[1234567890123456789]}');

@@ -32,29 +32,29 @@ t.test(
   'every stable resource of the OpenAPI document is a kind, with its scope, verbs and subresources',
   async (t) => {
     for (const line of resources) {
-      const published = parseResource(line);
-      const kind = findKind(published);
+      const openApiRow = parseResource(line);
+      const kind = findKind(openApiRow);
       if (kind === undefined) {
-        t.ok(unserved.includes(published.kind), `${published.kind} is not served`);
+        t.ok(unserved.includes(openApiRow.kind), `${openApiRow.kind} is not served`);
         continue;
       }
-      const { resource, namespaced, schema: root } = kind;
+      const { resource, namespaced, schema: rootSchema } = kind;
       t.strictSame(
-        { resource, namespaced, schema: root },
-        { resource: published.resource, namespaced: published.namespaced, schema: published.schema },
+        { resource, namespaced, schema: rootSchema },
+        { resource: openApiRow.resource, namespaced: openApiRow.namespaced, schema: openApiRow.schema },
       );
-      t.strictSame([...kind.verbs].sort(), [...published.verbs].sort(), `verbs of ${published.kind}`);
+      t.strictSame([...kind.verbs].sort(), [...openApiRow.verbs].sort(), `verbs of ${openApiRow.kind}`);
       for (const sub of kind.subresources) {
-        const publishedSubresource = published.subresources.find(({ name }) => name === sub.name);
+        const publishedSubresource = openApiRow.subresources.find(({ name }) => name === sub.name);
         const verbs = (publishedSubresource?.verbs ?? []).flatMap((verb) =>
           verb === 'connect' ? connectVerbs(sub.name) : verb,
         );
-        t.strictSame([...sub.verbs].sort(), verbs.sort(), `${published.resource}/${sub.name}`);
+        t.strictSame([...sub.verbs].sort(), verbs.sort(), `${openApiRow.resource}/${sub.name}`);
       }
       const presenceInBoth = (name: string) =>
-        [published, kind].map((resource) => resource.subresources.some((sub) => sub.name === name));
+        [openApiRow, kind].map((resource) => resource.subresources.some((sub) => sub.name === name));
       for (const name of ['status', 'scale'])
-        t.strictSame(presenceInBoth(name)[0], presenceInBoth(name)[1], `${published.resource}/${name}`);
+        t.strictSame(presenceInBoth(name)[0], presenceInBoth(name)[1], `${openApiRow.resource}/${name}`);
     }
     t.equal(everyKind.length, resources.length - unserved.length);
   },

@@ -36,7 +36,7 @@ t.test('the rollout stage depends on the workload kind, its update strategy and 
 
 t.test('the pod counts have the same names for every workload kind', async (t) => {
   const expectedCounts = { isObserved: true, desired: 4, updated: 1, ready: 3, available: 2 };
-  const replicas = { replicas: 5, updatedReplicas: 1, readyReplicas: 3, availableReplicas: 2 };
+  const replicaStatus = { replicas: 5, updatedReplicas: 1, readyReplicas: 3, availableReplicas: 2 };
   const daemonSetStatus = {
     desiredNumberScheduled: 4,
     updatedNumberScheduled: 1,
@@ -44,7 +44,7 @@ t.test('the pod counts have the same names for every workload kind', async (t) =
     numberAvailable: 2,
   };
   for (const kind of ['Deployment', 'StatefulSet'])
-    t.strictSame(rolloutProgress(workload(kind, { replicas: 4 }, replicas)), { ...expectedCounts, old: 4 });
+    t.strictSame(rolloutProgress(workload(kind, { replicas: 4 }, replicaStatus)), { ...expectedCounts, old: 4 });
   t.strictSame(rolloutProgress(workload('DaemonSet', {}, daemonSetStatus)), { ...expectedCounts, old: 0 });
 });
 

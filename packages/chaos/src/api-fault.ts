@@ -1,4 +1,4 @@
-import type { PinnedEnds } from './pod-fault.js';
+import type { ResolvedSides } from './pod-fault.js';
 
 /*
  * Faults for clients of the API (docs/faults/api-clients.md). These faults cause only behavior that a real
@@ -96,7 +96,7 @@ export interface DesiredFault<F> {
   readonly id: string;
   readonly fault: F;
   /** The two sides of a pod network fault, if `from` and `to` were resolved at injection time. */
-  readonly ends?: PinnedEnds | undefined;
+  readonly ends?: ResolvedSides | undefined;
 }
 
 /** The activity of a fault that a component is applying. */

@@ -29,7 +29,7 @@ import type { PodNetworkFault } from './pod-fault.js';
 export type PodsState = 'running' | 'frozen' | 'killed';
 
 /** The combined effect of process faults on one component. The state `asleep` means paused. */
-export interface ProcessHold {
+export interface CombinedProcessEffect {
   readonly process: 'running' | 'asleep' | 'down';
   /** Always `running` unless the component is a kubelet. */
   readonly pods: PodsState;
@@ -40,14 +40,14 @@ export interface ProcessHold {
 }
 
 /** Combines the effects on one component. */
-export function processHoldOf(effects: readonly Effect[]): ProcessHold {
+export function combineProcessEffects(effects: readonly Effect[]): CombinedProcessEffect {
   const processEffects = effects.filter((effect) => 'wholeNode' in effect);
-  const strongest = (candidates: readonly Effect[]): ProcessHold['process'] =>
+  const strongest = (candidates: readonly Effect[]): CombinedProcessEffect['process'] =>
     (['down', 'asleep'] as const).find((state) => candidates.some(({ kind }) => kind === state)) ?? 'running';
-  const podStates = { running: 'running', asleep: 'frozen', down: 'killed' } as const;
+  const podsStateByProcessState = { running: 'running', asleep: 'frozen', down: 'killed' } as const;
   return {
     process: strongest(processEffects),
-    pods: podStates[strongest(processEffects.filter(({ wholeNode }) => wholeNode))],
+    pods: podsStateByProcessState[strongest(processEffects.filter(({ wholeNode }) => wholeNode))],
     killed: processEffects.some(({ killed }) => killed),
     silencedBy: processEffects.find(({ silencedBy }) => silencedBy !== undefined)?.silencedBy,
   };

@@ -1,5 +1,5 @@
 import type { NodeDisturbance, NodeFacts, Peer } from './node-fault.js';
-import type { PinnedEnds } from './pod-fault.js';
+import type { ResolvedSides } from './pod-fault.js';
 
 /**
  * The effects of a fault on specific instances. They are stored with the fault, so that a fault of `leader`
@@ -17,14 +17,14 @@ export type Effect =
   | { readonly kind: 'clock'; readonly at: string; readonly skewMs: number }
   | { readonly kind: 'dns'; readonly at: string; readonly fault: DnsDisturbance }
   /** The component gets the whole fault, and selects the requests or packets itself. */
-  | { readonly kind: 'traffic'; readonly at: string; readonly ends?: PinnedEnds }
+  | { readonly kind: 'traffic'; readonly at: string; readonly ends?: ResolvedSides }
   /** A kubelet drops packets or freezes containers. */
   | { readonly kind: 'node'; readonly at: string; readonly fault: NodeDisturbance }
   /**
    * A kube-proxy stalls the connections that cross a network partition. The injection does not wait for a
    * kube-proxy that is down.
    */
-  | { readonly kind: 'proxyCut'; readonly at: string; readonly ends: PinnedEnds; readonly oneWay: boolean }
+  | { readonly kind: 'proxyCut'; readonly at: string; readonly ends: ResolvedSides; readonly oneWay: boolean }
   /** Executed once: a kubelet kills the containers of the pods with these UIDs. */
   | { readonly kind: 'crash'; readonly at: string; readonly pods: readonly string[] }
   /**
@@ -57,7 +57,7 @@ export interface Link {
  * Resolves a fault's targets to component instances in a real or a simulated cluster. Throws a FaultError
  * that names `field`.
  */
-export interface Resolver {
+export interface TargetResolver {
   /** All instances. */
   readonly instanceNames: readonly string[];
   instances(target: string, field: string): readonly string[];

@@ -1,5 +1,5 @@
 import type { FaultArguments } from './arguments.js';
-import type { Effect, RequiredLookups, Resolver } from './effect.js';
+import type { Effect, RequiredLookups, TargetResolver } from './effect.js';
 import type { FieldReader } from './fields.js';
 import type { FaultForm } from './form.js';
 
@@ -21,14 +21,14 @@ export interface FaultType<F extends { readonly kind: string }> {
   parse(fields: FieldReader): F;
   describe(fault: F): string;
   /** Throws FaultError if the fault cannot be applied to this cluster. */
-  effects(fault: F, cluster: Resolver): readonly Effect[];
+  effects(fault: F, cluster: TargetResolver): readonly Effect[];
   /**
    * Returns the pods, nodes and Services to look up before `effects` is called, or undefined if none are
    * needed.
    */
   lookups?(fault: F): RequiredLookups | undefined;
   /** Returns warnings for the user about limits of the fault's effect in this cluster. */
-  warnings?(fault: F, cluster: Resolver): readonly string[];
+  warnings?(fault: F, cluster: TargetResolver): readonly string[];
   /** Describes what the fault affects. Required if the fault has no `target` field. */
   readonly scope?: {
     /** The text of the Target column in `kubectl get faults`. */

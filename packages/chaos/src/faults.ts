@@ -15,32 +15,32 @@ import { diskFaultType } from './kinds/disk.js';
 import { dnsFaultType } from './kinds/dns.js';
 import { isolateFaultType } from './kinds/isolate.js';
 import { linkFaultType } from './kinds/link.js';
-import { partition } from './kinds/partition.js';
-import { podKill } from './kinds/pod-kill.js';
-import { podDelay, podLink, podPartition } from './kinds/pod-network.js';
-import { powerOff } from './kinds/power-off.js';
-import { processType } from './kinds/process.js';
+import { partitionFaultType } from './kinds/partition.js';
+import { podKillFaultType } from './kinds/pod-kill.js';
+import { podDelay, podLinkFaultType, podPartition } from './kinds/pod-network.js';
+import { powerOffFaultType } from './kinds/power-off.js';
+import { processFaultType } from './kinds/process.js';
 import { parsePlacementTarget } from './place.js';
 import { formatDuration } from './quantities.js';
 
 /** All types of faults, in the order in which users see them. */
 const allTypes = [
-  processType('kill'),
-  processType('stop'),
-  processType('pause'),
-  processType('restart'),
-  powerOff,
+  processFaultType('kill'),
+  processFaultType('stop'),
+  processFaultType('pause'),
+  processFaultType('restart'),
+  powerOffFaultType,
   isolateFaultType,
-  partition,
+  partitionFaultType,
   linkFaultType,
   diskFaultType,
   clockFaultType,
   certificateFaultType,
   dnsFaultType,
-  podKill,
+  podKillFaultType,
   podPartition,
   podDelay,
-  podLink,
+  podLinkFaultType,
   apiFaultType,
 ] as const;
 

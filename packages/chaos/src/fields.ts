@@ -163,7 +163,7 @@ export class FieldReader {
     return result;
   }
 
-  rate<F extends string>(field: F): { readonly [name in F]?: number } {
+  readRate<F extends string>(field: F): { readonly [name in F]?: number } {
     const value = this.take(field);
     if (value === undefined) return {};
     const rate = typeof value === 'string' ? parseRate(value) : value;

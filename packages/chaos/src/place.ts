@@ -10,7 +10,7 @@ export type PlacementTarget =
   | { readonly kind: 'zone'; readonly zone: string };
 
 const nodeSyntaxHelp = 'a node (node-1), the node of a pod (node-of/role=primary) or a zone (zone=a)';
-const podForms = 'pods (pod/db-0, pod/shop/db-0, role=primary)';
+const podSyntaxHelp = 'pods (pod/db-0, pod/shop/db-0, role=primary)';
 
 /**
  * Parses targets such as `pod/db-0`, `role=primary`, `node-of/role=primary` and `zone=a`. Returns undefined
@@ -35,11 +35,11 @@ export function selectsNodes(target: string): boolean {
 type TargetCategory = 'components' | 'nodes' | 'pods';
 
 /** Throws FaultError unless the value is a target of an accepted category. */
-export function requireTargetOf(value: unknown, path: string, acceptedCategories: readonly TargetCategory[]): string {
+export function requireValidTarget(value: unknown, path: string, acceptedCategories: readonly TargetCategory[]): string {
   const target = typeof value === 'string' && value.length <= faultLimits.textLengthMax ? value : '';
   const tests = { components: isTarget, nodes: selectsNodes, pods: selectsPods };
   if (!acceptedCategories.some((category) => tests[category](target))) {
-    const helpByCategory = { components: targetForms, nodes: nodeSyntaxHelp, pods: podForms };
+    const helpByCategory = { components: targetForms, nodes: nodeSyntaxHelp, pods: podSyntaxHelp };
     const expectedText = acceptedCategories.map((category) => helpByCategory[category]).join('; or ');
     throw new FaultError(path, `must be ${expectedText}, not ${show(value)}`);
   }

@@ -35,13 +35,13 @@ export function activePodCuts(
   compileSelector: CompileSelector,
 ): PodCut[] {
   return records.flatMap((record) => {
-    const reach = record.state === 'active' ? cutScopeOf(record, pods, compileSelector) : undefined;
-    return reach === undefined ? [] : { id: record.id, text: record.text, ...reach };
+    const scope = record.state === 'active' ? cutScopeOf(record, pods, compileSelector) : undefined;
+    return scope === undefined ? [] : { id: record.id, text: record.text, ...scope };
   });
 }
 
 function cutScopeOf(
-  { fault, nodes = [], pods: pinned = [] }: FaultRecord,
+  { fault, nodes = [], pods: resolvedPods = [] }: FaultRecord,
   pods: readonly LabelledPod[],
   compileSelector: CompileSelector,
 ): CutScope | undefined {
@@ -55,13 +55,13 @@ function cutScopeOf(
   };
   const podsOnNodes = (nodeNames: readonly string[]) =>
     podKeysWhere(({ node }) => nodes.includes(node) && nodeNames.includes(node));
-  const targets = podKeysWhere(({ node, uid }) => nodes.includes(node) || pinned.some((pod) => pod.uid === uid));
+  const targets = podKeysWhere(({ node, uid }) => nodes.includes(node) || resolvedPods.some((pod) => pod.uid === uid));
   const blocks: CutScope['blocks'] = ({ client, server }) => targets.has(client) !== targets.has(server);
   switch (fault.kind) {
     case 'powerOff':
       return { state: 'powered off', targets, blocks };
     case 'pause':
-      return nodes.length + pinned.length === 0 ? undefined : { state: 'paused', targets, blocks };
+      return nodes.length + resolvedPods.length === 0 ? undefined : { state: 'paused', targets, blocks };
     case 'kill':
     case 'stop':
       return nodes.length === 0 ? undefined : { state: 'node is down', targets, blocks };
@@ -70,20 +70,20 @@ function cutScopeOf(
         ? { state: 'cut from the API', targets, blocks: () => false }
         : { state: 'isolated', targets, blocks };
     case 'podPartition':
-      return partitioned([selected(fault.from), selected(fault.to)], fault.oneWay === true);
+      return partitionScope([selected(fault.from), selected(fault.to)], fault.oneWay === true);
     case 'partition': {
       // The fault record does not store the group of a node that was selected by a zone or `*`. All such
       // nodes are treated as one side.
       const unnamed = nodes.filter((node) => !fault.groups.flat().includes(node));
       const sides = [...fault.groups, unnamed].filter((group) => group.some((name) => nodes.includes(name)));
-      return unnamed.length === nodes.length ? undefined : partitioned(sides.map(podsOnNodes), false);
+      return unnamed.length === nodes.length ? undefined : partitionScope(sides.map(podsOnNodes), false);
     }
     default:
       return undefined;
   }
 }
 
-function partitioned(sides: readonly ReadonlySet<string>[], isOneWay: boolean): CutScope {
+function partitionScope(sides: readonly ReadonlySet<string>[], isOneWay: boolean): CutScope {
   const clientSides = isOneWay ? sides.slice(0, 1) : sides;
   return {
     state: 'partitioned',

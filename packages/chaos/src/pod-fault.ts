@@ -60,9 +60,9 @@ export type PodNetworkFault = PodPartitionFault | PodDelayFault | PodLinkFault;
  * One side of a fault, resolved at injection time to pod UIDs or address ranges. It overrides the fault's
  * `PodSet`. Ranges apply only to proxied connections.
  */
-export type PinnedEnd = { readonly uids: readonly string[] } | { readonly ranges: readonly string[] };
+export type ResolvedSide = { readonly uids: readonly string[] } | { readonly ranges: readonly string[] };
 
-export type PinnedEnds = Readonly<Record<'from' | 'to', PinnedEnd>>;
+export type ResolvedSides = Readonly<Record<'from' | 'to', ResolvedSide>>;
 
 /**
  * Wire methods of each kube-proxy, for members of `kubelab:operators`. Every kube-proxy needs the same list

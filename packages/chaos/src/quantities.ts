@@ -49,9 +49,9 @@ export function formatBandwidth(bytesPerSecond: number): string {
 
 /** Parses `5%` or `0.05`. */
 export function parseRate(text: string): number | undefined {
-  const [, numberText, percent] = /^(\d+(?:\.\d+)?)(%?)$/.exec(text) ?? [];
+  const [, numberText, percentSign] = /^(\d+(?:\.\d+)?)(%?)$/.exec(text) ?? [];
   if (numberText === undefined) return undefined;
-  const rate = percent === '%' ? Number(numberText) / 100 : Number(numberText);
+  const rate = percentSign === '%' ? Number(numberText) / 100 : Number(numberText);
   return rate <= 1 ? rate : undefined;
 }
 

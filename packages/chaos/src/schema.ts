@@ -6,7 +6,7 @@ export const durationSchema = (description: string) => ({
   pattern: '^[+-]?([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$',
 });
 export const booleanSchema = (description: string) => ({ type: 'boolean', description });
-export const rate = (description: string) => ({ type: 'number', minimum: 0, maximum: 1, description });
+export const rateSchema = (description: string) => ({ type: 'number', minimum: 0, maximum: 1, description });
 export const arraySchema = (items: object, maxItems: number, description: string) => ({
   type: 'array',
   items,

@@ -2,30 +2,30 @@
 // (chaos-0) looks that information up once, at injection time.
 import { parseInstanceName, instanceNamesOnNode } from '@kubelab/topology';
 import { kindOf } from './components.js';
-import type { Effect, FaultPod, LookupResults, Resolver } from './effect.js';
+import type { Effect, FaultPod, LookupResults, TargetResolver } from './effect.js';
 import { FaultError } from './fields.js';
 import type { NodeFacts } from './node-fault.js';
 import { parsePlacementTarget } from './place.js';
-import type { PinnedEnds } from './pod-fault.js';
+import type { ResolvedSides } from './pod-fault.js';
 
 export const allAddresses = { ranges: ['0.0.0.0/0', '::/0'] };
 
 export const podKey = ({ namespace, name }: FaultPod): string => `${namespace}/${name}`;
 
-export function requireLookupResults({ site }: Resolver): LookupResults {
+export function requireLookupResults({ site }: TargetResolver): LookupResults {
   if (site === undefined) throw new FaultError('fault.target', 'this cluster cannot look up pods or nodes');
   return site;
 }
 
 /** Returns the instance names that a component, `zone=` or `node-of/` target selects. */
-export function resolveInstances(cluster: Resolver, target: string, field = 'target'): readonly string[] {
+export function resolveInstances(cluster: TargetResolver, target: string, field = 'target'): readonly string[] {
   return parsePlacementTarget(target) === undefined
     ? cluster.instances(target, field)
     : requireLookupResults(cluster).nodes(target);
 }
 
 /** The node's kubelet and, if the cluster has one, its kube-proxy. */
-export function componentsOnNode({ instanceNames }: Resolver, node: string): string[] {
+export function componentsOnNode({ instanceNames }: TargetResolver, node: string): string[] {
   return instanceNamesOnNode(parseInstanceName(node)?.index ?? 0).filter((name) => instanceNames.includes(name));
 }
 
@@ -33,7 +33,7 @@ export function componentsOnNode({ instanceNames }: Resolver, node: string): str
  * The components that fail with the node's network. A kube-proxy on a shared network is left out, because it
  * carries the connections of other nodes' pods.
  */
-export function componentsOnNodeNetwork(cluster: Resolver, node: string): string[] {
+export function componentsOnNodeNetwork(cluster: TargetResolver, node: string): string[] {
   const facts = requireLookupResults(cluster).nodeFacts(node);
   return typeof facts !== 'string' && facts.sharesNetwork ? [node] : componentsOnNode(cluster, node);
 }
@@ -45,7 +45,7 @@ export function componentsOnNodeNetwork(cluster: Resolver, node: string): string
 type NodeCapability = 'cut' | 'freeze' | 'crash';
 
 /** Returns why the node lacks the capability, or undefined if the node supports it. */
-export function unsupportedReason(cluster: Resolver, node: string, capability: NodeCapability): string | undefined {
+export function unsupportedReason(cluster: TargetResolver, node: string, capability: NodeCapability): string | undefined {
   const facts = requireLookupResults(cluster).nodeFacts(node);
   if (typeof facts === 'string') return facts;
   if (capability === 'cut') return facts.cutProblem && `${node} cannot drop packets: ${facts.cutProblem}`;
@@ -54,7 +54,7 @@ export function unsupportedReason(cluster: Resolver, node: string, capability: N
 }
 
 /** Returns the node's facts. Throws FaultError if the node lacks the capability. */
-export function requireAbility(cluster: Resolver, node: string, capability: NodeCapability): NodeFacts {
+export function requireCapability(cluster: TargetResolver, node: string, capability: NodeCapability): NodeFacts {
   const facts = requireLookupResults(cluster).nodeFacts(node);
   if (typeof facts === 'string') throw new FaultError('fault.target', facts);
   const problem = unsupportedReason(cluster, node, capability);
@@ -63,14 +63,14 @@ export function requireAbility(cluster: Resolver, node: string, capability: Node
 }
 
 /** Groups the pods' UIDs by node. Throws FaultError unless the fault can reach every pod. */
-export function podsByNode(
-  cluster: Resolver,
+export function groupPodUidsByNode(
+  cluster: TargetResolver,
   pods: readonly FaultPod[],
   capability: NodeCapability,
 ): [node: string, uids: string[]][] {
   const uidsByNode = new Map<string, string[]>();
   for (const pod of pods) {
-    const nodePods = requireAbility(cluster, pod.node, capability).pods;
+    const nodePods = requireCapability(cluster, pod.node, capability).pods;
     // A static pod has another UID on its node than in the API.
     const nodePod = nodePods.find(({ uid }) => uid === pod.uid) ?? nodePods.find(({ key }) => key === podKey(pod));
     if (nodePod === undefined || (capability !== 'cut' && !nodePod.isRunning)) {
@@ -86,7 +86,7 @@ export function podsByNode(
 }
 
 /** Warns about pods that use the host's network, whose packets cannot be filtered separately. */
-export function uncutPodWarnings(cluster: Resolver, node: string): string[] {
+export function uncutPodWarnings(cluster: TargetResolver, node: string): string[] {
   const facts = requireLookupResults(cluster).nodeFacts(node);
   if (typeof facts === 'string' || !facts.sharesNetwork) return [];
   return facts.pods
@@ -98,7 +98,7 @@ export function uncutPodWarnings(cluster: Resolver, node: string): string[] {
  * Returns the effects that apply a network cut in every kube-proxy. Otherwise a proxy would acknowledge data
  * on behalf of the unreachable side.
  */
-export function proxyCuts({ instanceNames }: Resolver, ends: PinnedEnds, oneWay: boolean): Effect[] {
+export function proxyCutEffects({ instanceNames }: TargetResolver, ends: ResolvedSides, oneWay: boolean): Effect[] {
   return instanceNames
     .filter((name) => kindOf(name) === 'kube-proxy')
     .map((instance) => ({ kind: 'proxyCut', at: instance, ends, oneWay }));
@@ -109,8 +109,8 @@ export function proxyCuts({ instanceNames }: Resolver, ends: PinnedEnds, oneWay:
  * stays open so that the fault can be healed, and the node controller would otherwise detect the kubelet's
  * exit through that port.
  */
-export function nodeControllerCuts(cluster: Resolver, node: string): Effect[] {
-  if (requireAbility(cluster, node, 'cut').sharesNetwork) return [];
+export function nodeControllerCuts(cluster: TargetResolver, node: string): Effect[] {
+  if (requireCapability(cluster, node, 'cut').sharesNetwork) return [];
   return cluster.instanceNames
     .filter((name) => kindOf(name) === 'controller-manager')
     .map((instance) => ({ kind: 'link', at: instance, to: node, fault: { blocked: true } }));

@@ -33,7 +33,7 @@ export function splitComment(text: string): { readonly line: string; readonly co
  * quotes.
  */
 export function hasExpectedResult(comment: string, { code, output }: CommandResult): boolean {
-  const quotes = [...comment.matchAll(/"(.*?)"/g)].map(([, quote = '']) => quote);
+  const expectedTexts = [...comment.matchAll(/"(.*?)"/g)].map(([, expectedText = '']) => expectedText);
   const hasExpectedExit = code !== undefined && (code !== 0) === comment.startsWith('fails');
-  return hasExpectedExit && quotes.every((quote) => output.includes(quote));
+  return hasExpectedExit && expectedTexts.every((expectedText) => output.includes(expectedText));
 }

@@ -1,7 +1,7 @@
 import { type ApiFault, apiFaultMethods } from './api-fault.js';
 import { kindOf } from './components.js';
 import type { Effect } from './effect.js';
-import { type PinnedEnds, type PodNetworkFault, podFaultMethods } from './pod-fault.js';
+import { type ResolvedSides, type PodNetworkFault, podFaultMethods } from './pod-fault.js';
 
 /**
  * A fault that selects traffic instead of components. Every apiserver or every kube-proxy applies the fault,
@@ -29,7 +29,7 @@ export function isTrafficFault(fault: { readonly kind: string }): fault is Traff
   return fault.kind in trafficCarriers;
 }
 
-export function trafficEffects(fault: TrafficFault, instanceNames: readonly string[], ends?: PinnedEnds): Effect[] {
+export function trafficEffects(fault: TrafficFault, instanceNames: readonly string[], ends?: ResolvedSides): Effect[] {
   const { component } = trafficCarriers[fault.kind];
   return instanceNames
     .filter((name) => kindOf(name) === component)

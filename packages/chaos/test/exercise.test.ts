@@ -6,7 +6,7 @@ import { type CallerTask, parseCourseLink, startExercise } from '../src/index.js
  * paths, the task results that were sent back, and the final error.
  */
 async function runTask(task: CallerTask) {
-  const patched: string[] = [];
+  const patchedPaths: string[] = [];
   const reportedResults: object[] = [];
   const started = startExercise(
     {
@@ -14,13 +14,13 @@ async function runTask(task: CallerTask) {
         yield { is: 'task', id: 't1', task };
       },
       call: async (_method, params) => reportedResults.push(params),
-      patch: async ({ path }) => patched.push(path),
+      patch: async ({ path }) => patchedPaths.push(path),
       onStep: () => undefined,
     },
     { name: 'test' },
   );
   const failure = await started.catch((error: unknown) => error);
-  return { patched, reportedResults, failure };
+  return { patchedPaths, reportedResults, failure };
 }
 
 t.test("startExercise applies only objects in the exercise's namespaces", async (t) => {
@@ -28,7 +28,7 @@ t.test("startExercise applies only objects in the exercise's namespaces", async 
     '/api/v1/namespaces/exercise/secrets/a.b',
     '/apis/rbac.authorization.k8s.io/v1/namespaces/exercise-data/roles/shop%3Areader',
   ])
-    t.strictSame((await runTask({ do: 'apply', path, body: '{}' })).patched, [path]);
+    t.strictSame((await runTask({ do: 'apply', path, body: '{}' })).patchedPaths, [path]);
   for (const path of [
     '/api/v1/namespaces/exercise',
     '/api/v1/namespaces/exercises/secrets/a',
@@ -37,8 +37,8 @@ t.test("startExercise applies only objects in the exercise's namespaces", async 
     '/api/v1/namespaces/exercise/pods/a/proxy',
     '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/a',
   ]) {
-    const { patched, reportedResults } = await runTask({ do: 'apply', path, body: '{}' });
-    t.strictSame(patched, [], path);
+    const { patchedPaths, reportedResults } = await runTask({ do: 'apply', path, body: '{}' });
+    t.strictSame(patchedPaths, [], path);
     t.match(reportedResults, [{ id: 't1', error: /not an object in an exercise namespace/ }]);
   }
 });

@@ -236,8 +236,8 @@ t.test('the spec of a Fault object is a fault with a schedule', async (t) => {
   t.throws(() => parseFaultSpec({ ...killFault, schedule: { every: '1m', times: 0 } }), {
     message: /^spec.schedule.times: /,
   });
-  const pause = { kind: 'pause', target: 'leader', duration: '1m' };
-  t.throws(() => parseFaultSpec({ ...pause, schedule: { every: '30s' } }), {
+  const pauseFault = { kind: 'pause', target: 'leader', duration: '1m' };
+  t.throws(() => parseFaultSpec({ ...pauseFault, schedule: { every: '30s' } }), {
     message: /^spec.schedule.every: /,
   });
 });

@@ -42,7 +42,7 @@ const refusedSwap = (expected: string | undefined, found: string | undefined): R
 /** A test title, the expected verdict, and the history to check. */
 type Case<O> = readonly [string, 'linearizable' | 'violation', readonly HistoryEntry<O>[]];
 
-const registers: readonly Case<RegisterOperation>[] = [
+const registerCases: readonly Case<RegisterOperation>[] = [
   ['nothing happened', 'linearizable', []],
   ['a read sees the write before it', 'linearizable', [timed(0, 1, write('a')), timed(2, 3, read('a'))]],
   ['a read misses the write before it', 'violation', [timed(0, 1, write('a')), timed(2, 3, read(undefined))]],
@@ -124,7 +124,7 @@ const registers: readonly Case<RegisterOperation>[] = [
   ],
   ['keys are independent', 'linearizable', [timed(0, 1, write('a', 'x')), timed(2, 3, read(undefined, 'y'))]],
 ];
-for (const [name, verdict, history] of registers)
+for (const [name, verdict, history] of registerCases)
   t.test(`register: ${name}: ${verdict}`, async (t) => {
     t.equal(checkLinearizable(registerModel, history).verdict, verdict);
   });
@@ -254,7 +254,7 @@ function simulateHistory(
     return seed / 2 ** 32;
   };
   const idleAtMs = Array.from({ length: clientCount }, () => 0);
-  const planned = Array.from({ length: operationCount }, (_, index) => {
+  const plannedOperations = Array.from({ length: operationCount }, (_, index) => {
     const client = index % clientCount;
     const calledAtMs = (idleAtMs[client] ?? 0) + random();
     const effectAtMs = calledAtMs + random() * 5;
@@ -263,7 +263,7 @@ function simulateHistory(
     return { number: index, client, calledAtMs, effectMs: effectAtMs, returnedAtMs, draw: random() };
   }).sort((a, b) => a.effectMs - b.effectMs);
   const values = new Map<string, string>();
-  return planned.map(({ number: index, client, calledAtMs, returnedAtMs, draw: roll }) => {
+  return plannedOperations.map(({ number: index, client, calledAtMs, returnedAtMs, draw: roll }) => {
     const key = `k${index % 3}`;
     const value = values.get(key);
     const isLost = roll >= 0.5 && index % lostEvery === 0;

@@ -54,13 +54,13 @@ function removeNulls(value: unknown, path: string, paths: ReadonlySet<string | u
   if (Array.isArray(value))
     return value.reduce((sum: number, item, index) => sum + removeNulls(item, `${path}[${index}]`, paths), 0);
   if (!isObject(value)) return 0;
-  let removed = 0;
+  let removedCount = 0;
   for (const [key, field] of Object.entries(value)) {
     const fieldPath = path === '' ? key : `${path}.${key}`;
     if (field === null && paths.has(fieldPath)) {
       delete value[key];
-      removed += 1;
-    } else removed += removeNulls(field, fieldPath, paths);
+      removedCount += 1;
+    } else removedCount += removeNulls(field, fieldPath, paths);
   }
-  return removed;
+  return removedCount;
 }

@@ -40,7 +40,7 @@ export interface ListResult<T> {
 }
 
 export type PatchType = 'merge' | 'strategic' | 'json' | 'apply';
-const patchTypes: Readonly<Record<PatchType, string>> = {
+const patchContentTypes: Readonly<Record<PatchType, string>> = {
   merge: 'application/merge-patch+json',
   strategic: 'application/strategic-merge-patch+json',
   json: 'application/json-patch+json',
@@ -116,7 +116,7 @@ export class KindClient<T extends KubeObject> {
       method: 'PATCH',
       path: `${objectPath(this.kind, target.namespace, target.name)}${subresource}`,
       query: { fieldManager, force: force === undefined ? undefined : String(force) },
-      headers: { 'content-type': patchTypes[type] },
+      headers: { 'content-type': patchContentTypes[type] },
       body: encodeJson(patch),
       ...callContext,
     });

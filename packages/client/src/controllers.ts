@@ -102,11 +102,11 @@ export async function runControllers<Base extends ControllerDependencies>(
   const { log, tracer } = dependencies;
   const tracerOption = tracer === undefined ? {} : { tracer };
   const informers = new SharedInformers(dependencies);
-  let requested: Map<KindInfo, AnyInformer> | undefined;
+  let requestedInformers: Map<KindInfo, AnyInformer> | undefined;
   const runContext: ControllerRun = {
     informer: <T extends KubeObject>(kind: KindInfo) => {
       const informer = informers.get<T>(kind);
-      requested?.set(kind, informer);
+      requestedInformers?.set(kind, informer);
       return informer;
     },
     release: (kind) => informers.release(kind),
@@ -116,11 +116,11 @@ export async function runControllers<Base extends ControllerDependencies>(
   const started = enabledControllers.map((controller) => {
     const queue = new WorkQueue(dependencies.world, dependencies.queueMetrics?.observerFor(controller.name));
     const events = dependencies.events.forComponent(controller.eventSource ?? `${controller.name}-controller`);
-    requested = new Map();
+    requestedInformers = new Map();
     const reconcile = controller.start({ ...dependencies, ...runContext, events }, queue);
-    return { controller, queue, reconcile, requiredInformers: [...requested] };
+    return { controller, queue, reconcile, requiredInformers: [...requestedInformers] };
   });
-  requested = undefined;
+  requestedInformers = undefined;
   const stop = () => {
     for (const { queue } of started) queue.stop();
     informers.stop();

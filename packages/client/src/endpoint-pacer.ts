@@ -8,7 +8,7 @@ const minSyncPeriodMs = 1_000;
  */
 const batchPeriodMs = 100;
 
-type PacedWorld = Pick<World, 'timers' | 'isStrict' | 'endpointDelayMs'>;
+type LimiterWorld = Pick<World, 'timers' | 'isStrict' | 'endpointDelayMs'>;
 /** Reads the current endpoints, and returns the function that puts them into effect. */
 type SnapshotEndpoints = () => () => void;
 
@@ -19,17 +19,17 @@ type SnapshotEndpoints = () => () => void;
  * after its SIGTERM.
  */
 export class EndpointSyncLimiter {
-  readonly #world: PacedWorld;
+  readonly #world: LimiterWorld;
   readonly #takeSnapshot: SnapshotEndpoints;
   readonly #timers = new Set<Timer>();
   #state: 'idle' | 'waiting' | 'requested' | 'stopped' = 'idle';
 
   /** Returns undefined if the cluster applies every change immediately. */
-  static createIfNeeded(world: PacedWorld, takeSnapshot: SnapshotEndpoints): EndpointSyncLimiter | undefined {
+  static createIfNeeded(world: LimiterWorld, takeSnapshot: SnapshotEndpoints): EndpointSyncLimiter | undefined {
     return world.isStrict || world.endpointDelayMs ? new EndpointSyncLimiter(world, takeSnapshot) : undefined;
   }
 
-  private constructor(world: PacedWorld, takeSnapshot: SnapshotEndpoints) {
+  private constructor(world: LimiterWorld, takeSnapshot: SnapshotEndpoints) {
     this.#world = world;
     this.#takeSnapshot = takeSnapshot;
   }

@@ -7,7 +7,7 @@ const combinedPrefix = '(combined from similar events): ';
 const cacheSizeMax = 4_096;
 /** Rate limit per source, object and type: this many events at once, then one every five minutes. */
 const burstSize = 25;
-const refillMs = 300_000;
+const refillIntervalMs = 300_000;
 const pruneIntervalMs = 60_000;
 
 /** Identifies an event. */
@@ -61,7 +61,7 @@ export class EventCorrelator {
   #prune(nowMs: number): void {
     this.#prunedAtMs = nowMs;
     this.#similar.deleteIf(({ atMs }) => nowMs - atMs > similarWindowMs);
-    this.#tokenBuckets.deleteIf(({ tokens, atMs }) => tokens + (nowMs - atMs) / refillMs >= burstSize);
+    this.#tokenBuckets.deleteIf(({ tokens, atMs }) => tokens + (nowMs - atMs) / refillIntervalMs >= burstSize);
   }
 
   #combine(
@@ -85,7 +85,7 @@ export class EventCorrelator {
 
   #takeToken(subject: string, nowMs: number): boolean {
     const { tokens, atMs } = this.#tokenBuckets.get(subject) ?? { tokens: burstSize, atMs: nowMs };
-    const availableTokens = Math.min(burstSize, tokens + (nowMs - atMs) / refillMs);
+    const availableTokens = Math.min(burstSize, tokens + (nowMs - atMs) / refillIntervalMs);
     const isAllowed = availableTokens >= 1;
     this.#tokenBuckets.put(subject, { tokens: isAllowed ? availableTokens - 1 : availableTokens, atMs: nowMs });
     return isAllowed;

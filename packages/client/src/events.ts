@@ -125,8 +125,8 @@ export class EventRecorder {
     // As in client-go, a combined Event sets `source` but leaves the reporting fields empty.
     const combinedFields =
       message === input.message ? {} : { message, reportingComponent: '', reportingInstance: '' };
-    const repeated = record.count > 1 ? { count: record.count, firstTimestamp: timestamp(record.firstSeenAtMs) } : {};
-    await this.#eventClient.create({ ...event, ...combinedFields, ...repeated }, options);
+    const repeatFields = record.count > 1 ? { count: record.count, firstTimestamp: timestamp(record.firstSeenAtMs) } : {};
+    await this.#eventClient.create({ ...event, ...combinedFields, ...repeatFields }, options);
   }
 
   /**

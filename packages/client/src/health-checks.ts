@@ -2,7 +2,7 @@ import { dialWire, FailoverSteps, noBytes, type WireContext, WireError } from '@
 import type { Address, TlsMaterial, World } from '@kubelab/world';
 
 /** A call of `whenFresh` starts new health checks if the previous checks are older than this. */
-const refreshMs = 500;
+const refreshAfterMs = 500;
 /** A caller waits for the new results if the last checks are older than this. */
 const staleMs = 1_000;
 /** A component that has not responded for this long is slow. No caller waits longer for a check. */
@@ -36,7 +36,7 @@ export function wireProbes(context: WireContext, tls: TlsMaterial): OpenProbe {
       tls,
       to: name,
       onLost: (_server, reason) => failoverSteps.recordLoss(name, reason),
-      onOpen: () => failoverSteps.reached(name),
+      onOpen: () => failoverSteps.recordRecovery(name),
     });
     return {
       check: async () => {
@@ -90,7 +90,7 @@ export class HealthChecks {
   whenFresh(callback: () => void): void {
     const nowMs = this.#world.clock.monotonicMs();
     const ageMs = nowMs - this.#checkedAtMs;
-    if (ageMs > refreshMs) {
+    if (ageMs > refreshAfterMs) {
       this.#checkedAtMs = nowMs;
       const checks = Promise.all([...this.#backendsByName.values()].map((backend) => backend.check(nowMs)));
       if (ageMs > staleMs) this.#deferCallbacksUntil(checks);

@@ -216,8 +216,8 @@ export class Informer<T extends KubeObject> {
     const { items, resourceVersion } = await this.#client.list(this.#options, {
       signal: this.#stopping.signal,
     });
-    const present = new Set(items.map(keyOf));
-    for (const [key, object] of [...this.#objects]) if (!present.has(key)) this.#remove(object, undefined);
+    const listedKeys = new Set(items.map(keyOf));
+    for (const [key, object] of [...this.#objects]) if (!listedKeys.has(key)) this.#remove(object, undefined);
     for (const item of items) this.#put(item, undefined);
     this.#markSynced();
     return resourceVersion;

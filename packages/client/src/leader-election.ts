@@ -99,7 +99,7 @@ export class LeaderElector {
   readonly #observedTime: ObservedTime;
   #termController: AbortController | undefined;
   #hasLed = false;
-  #renewedMs = 0;
+  #renewedAtMs = 0;
   #initialRetryDelayMs = 0;
   #observedVersion: { readonly version: string; readonly atMs: number } | undefined;
   #lease: Lease | undefined;
@@ -145,8 +145,8 @@ export class LeaderElector {
       this.#wakeUp = new AbortController();
       const startedMs = world.clock.monotonicMs();
       const holdsLease = await this.#tryAcquireOrRenew();
-      if (holdsLease) this.#renewedMs = startedMs;
-      const isPastDeadline = world.clock.monotonicMs() - this.#renewedMs >= electionTimes.renewDeadlineMs;
+      if (holdsLease) this.#renewedAtMs = startedMs;
+      const isPastDeadline = world.clock.monotonicMs() - this.#renewedAtMs >= electionTimes.renewDeadlineMs;
       if (holdsLease && this.#termController === undefined) {
         log.info({ lease: this.#options.name, identity }, 'started leading');
         this.#hasLed = true;
@@ -161,7 +161,7 @@ export class LeaderElector {
       }
       await sleepQuietly(
         world,
-        holdsLease ? this.#holderTimings().renewPeriodMs : this.#pauseMs(),
+        holdsLease ? this.#holderTimings().renewPeriodMs : this.#retryDelayMs(),
         this.#wakeUp.signal,
       );
     }
@@ -183,7 +183,7 @@ export class LeaderElector {
    * The delay before the next attempt to acquire the lease. If another instance holds it, nothing changes
    * until it can expire.
    */
-  #pauseMs(): number {
+  #retryDelayMs(): number {
     const { retryPeriodMs } = electionTimes;
     if (this.#lease === undefined) {
       this.#initialRetryDelayMs = Math.min(retryPeriodMs, this.#initialRetryDelayMs + initialRetryStepMs);
@@ -252,7 +252,7 @@ export class LeaderElector {
   #callOptions(): { readonly deadlineMs: number } {
     const { renewDeadlineMs } = electionTimes;
     const sinceMs =
-      this.#termController === undefined ? 0 : this.#options.world.clock.monotonicMs() - this.#renewedMs;
+      this.#termController === undefined ? 0 : this.#options.world.clock.monotonicMs() - this.#renewedAtMs;
     return { deadlineMs: Math.max(1, renewDeadlineMs - sinceMs) };
   }
 

@@ -48,7 +48,7 @@ export class MemoryApi implements ApiTransport {
   /** All write requests, including failed requests. */
   readonly writes: ApiWrite[] = [];
   /** Called before each request. If it returns a status code, the request fails with it. */
-  refuse: ((method: string, path: string) => number | undefined) | undefined;
+  injectError: ((method: string, path: string) => number | undefined) | undefined;
   #revision = 1;
 
   /** Creates or replaces an object, and notifies watchers. */
@@ -102,7 +102,7 @@ export class MemoryApi implements ApiTransport {
       const name = `${method} ${resourceNameOf(target)}`;
       this.#writeCounts.set(name, this.writeCount(name) + 1);
     }
-    const injectedCode = this.refuse?.(method, path);
+    const injectedCode = this.injectError?.(method, path);
     if (injectedCode !== undefined) return errorResponse(injectedCode, `refused: ${path}`);
     if (target === undefined) return errorResponse(404, `no resource at ${path}`);
     return method === 'GET' ? this.#read(target) : this.#write(request, target, body);
@@ -172,14 +172,14 @@ export class MemoryApi implements ApiTransport {
 
   #read({ kind, key }: RequestTarget): ApiResponse {
     if (key === undefined)
-      return respond(200, {
+      return jsonResponse(200, {
         metadata: { resourceVersion: String(this.#revision) },
         items: this.list(kind.resource),
       });
     const storedObject = this.get(kind.resource, key);
     return storedObject === undefined
       ? errorResponse(404, `${kind.resource} "${key}" not found`)
-      : respond(200, storedObject);
+      : jsonResponse(200, storedObject);
   }
 
   #write(request: ApiRequest, target: RequestTarget, body: Record<string, unknown>): ApiResponse {
@@ -191,20 +191,20 @@ export class MemoryApi implements ApiTransport {
       if (this.get(resource, objectKey(body)) !== undefined)
         return errorResponse(409, `${resource} "${body.metadata.name}" already exists`);
       this.put(resource, body, trace);
-      return respond(201, body);
+      return jsonResponse(201, body);
     }
     const storedObject = this.get(resource, key);
     if (storedObject === undefined) return errorResponse(404, `${resource} "${key}" not found`);
     if (method === 'POST' && subresource === 'binding') return this.#bind(storedObject, body);
     if (method === 'DELETE') {
       this.remove(resource, key, trace);
-      return respond(200, { kind: 'Status', status: 'Success' });
+      return jsonResponse(200, { kind: 'Status', status: 'Success' });
     }
     const isStrategic = request.headers?.['content-type']?.includes('strategic') === true;
-    const patched = isStrategic ? strategicMergePatch(kind.schema, storedObject, body) : mergePatch(storedObject, body);
-    if (!isKubeObject(patched)) return errorResponse(400, 'not an object');
-    this.put(resource, patched, trace);
-    return respond(200, patched);
+    const patchedObject = isStrategic ? strategicMergePatch(kind.schema, storedObject, body) : mergePatch(storedObject, body);
+    if (!isKubeObject(patchedObject)) return errorResponse(400, 'not an object');
+    this.put(resource, patchedObject, trace);
+    return jsonResponse(200, patchedObject);
   }
 
   #bind(pod: KubeObject, body: Record<string, unknown>): ApiResponse {
@@ -215,7 +215,7 @@ export class MemoryApi implements ApiTransport {
     const condition = { type: 'PodScheduled', status: 'True' };
     const status = { ...(isObject(pod.status) ? pod.status : {}), conditions: [condition] };
     this.put('pods', { ...pod, spec: { ...spec, nodeName: target.name }, status });
-    return respond(201, { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 });
+    return jsonResponse(201, { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 });
   }
 }
 
@@ -246,13 +246,13 @@ function parsePath(path: string): RequestTarget | undefined {
   return { kind, key, subresource };
 }
 
-function respond(code: number, value: unknown): ApiResponse {
+function jsonResponse(code: number, value: unknown): ApiResponse {
   return { code, headers: {}, body: encoder.encode(JSON.stringify(value)) };
 }
 
 function errorResponse(code: number, message: string): ApiResponse {
   const reason = code === 404 ? 'NotFound' : code === 409 ? 'Conflict' : 'InternalError';
-  return respond(code, {
+  return jsonResponse(code, {
     kind: 'Status',
     apiVersion: 'v1',
     metadata: {},

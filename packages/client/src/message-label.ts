@@ -2,7 +2,7 @@ import { kinds, viewKinds } from '@kubelab/api';
 import type { Message } from '@kubelab/wire';
 import { propertiesOf } from '@kubelab/world/helpers';
 
-const resources: ReadonlyMap<string, string> = new Map(
+const resourceByKind: ReadonlyMap<string, string> = new Map(
   [...kinds, ...viewKinds].map(({ kind, resource }) => [kind, resource]),
 );
 const eventPrefixPattern = /^\{"type":"(ADDED|MODIFIED|DELETED|BOOKMARK|ERROR)","object":\{/;
@@ -51,7 +51,7 @@ function computeLabel(payload: Uint8Array): Label {
     if (kindAndName.name === '' || kindAndName.kind === '')
       kindAndName = scanKindAndName(bytes.toString('utf8', eventPrefix.length, size));
   const { kind, name } = kindAndName;
-  return { kind: `watch ${resources.get(kind) ?? `${kind.toLowerCase()}s`} ${type}`, key: `${kind}/${name}` };
+  return { kind: `watch ${resourceByKind.get(kind) ?? `${kind.toLowerCase()}s`} ${type}`, key: `${kind}/${name}` };
 }
 
 /**

@@ -27,13 +27,13 @@ export function endpointChanges(
   oldEndpoints: readonly Endpoint[],
   newEndpoints: readonly Endpoint[],
 ): EndpointChange[] {
-  const podsOf = (endpoints: readonly Endpoint[], matches: (conditions: Endpoint['conditions']) => boolean) =>
+  const podNamesWhere = (endpoints: readonly Endpoint[], matches: (conditions: Endpoint['conditions']) => boolean) =>
     new Set(
       endpoints.flatMap(({ targetRef, conditions }) => (matches(conditions) ? (targetRef?.name ?? []) : [])),
     );
   const isReady = (conditions: Endpoint['conditions']) => conditions?.ready !== false;
-  const [readyBefore, readyAfter] = [podsOf(oldEndpoints, isReady), podsOf(newEndpoints, isReady)];
-  const staying = podsOf(newEndpoints, (conditions) => conditions?.terminating !== true);
+  const [readyBefore, readyAfter] = [podNamesWhere(oldEndpoints, isReady), podNamesWhere(newEndpoints, isReady)];
+  const staying = podNamesWhere(newEndpoints, (conditions) => conditions?.terminating !== true);
   const changedPods = [
     ...[...readyBefore].filter((pod) => !readyAfter.has(pod)),
     ...[...readyAfter].filter((pod) => !readyBefore.has(pod)),

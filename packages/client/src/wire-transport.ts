@@ -37,7 +37,7 @@ export function connectApiserver(
     describe: describeApiMessage,
     reveal: (_method, { head, payload }) => apiRequestContent(parseRequestHead(head), payload),
     onLost: (server, reason) => failoverSteps.recordLoss(server, reason),
-    onOpen: () => failoverSteps.reached(client.server),
+    onOpen: () => failoverSteps.recordRecovery(client.server),
   });
   return apiTransportOver(context, client);
 }
@@ -78,12 +78,12 @@ async function send({ world }: WireContext, client: WireClient, request: ApiRequ
         signal,
         trace,
       });
-      return { ...responseHead(head), body: payload };
+      return { ...parseResponseHead(head), body: payload };
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
       // The response may be too large for one message, so read it as a stream.
       if (isRead && error.code === 'resourceExhausted' && error.mayHaveExecuted)
-        return readInPieces(client, request, Math.max(1, deadlineAtMs - world.clock.monotonicMs()));
+        return readInChunks(client, request, Math.max(1, deadlineAtMs - world.clock.monotonicMs()));
       const canRetry = error.retryable || (isRead && error.code === 'unavailable');
       if (
         !canRetry ||
@@ -97,15 +97,15 @@ async function send({ world }: WireContext, client: WireClient, request: ApiRequ
 }
 
 /** Reads a response that does not fit into one message, such as the list of a large kind. */
-async function readInPieces(
+async function readInChunks(
   client: WireClient,
   request: ApiRequest,
   deadlineMs: number,
 ): Promise<ApiResponse> {
   const stream = await openStream(client, request, deadlineMs);
-  const pieces: Uint8Array[] = [];
-  for await (const { bytes } of stream) pieces.push(bytes);
-  return { code: stream.code, headers: stream.headers, body: Buffer.concat(pieces) };
+  const bodyChunks: Uint8Array[] = [];
+  for await (const { bytes } of stream) bodyChunks.push(bytes);
+  return { code: stream.code, headers: stream.headers, body: Buffer.concat(bodyChunks) };
 }
 
 async function openStream(client: WireClient, request: ApiRequest, deadlineMs: number): Promise<ApiStream> {
@@ -131,13 +131,13 @@ async function openStream(client: WireClient, request: ApiRequest, deadlineMs: n
     }
   };
   return {
-    ...responseHead(head),
+    ...parseResponseHead(head),
     [Symbol.asyncIterator]: readChunks,
     cancel: () => stream.fail(new WireError('canceled', 'the reader is done')),
   };
 }
 
-function responseHead(head: unknown): { code: number; headers: Record<string, string> } {
+function parseResponseHead(head: unknown): { code: number; headers: Record<string, string> } {
   const fields = typeof head === 'object' && head !== null ? head : {};
   const code = propertiesOf(fields).code;
   const headers = propertiesOf(fields).headers;

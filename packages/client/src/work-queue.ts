@@ -171,7 +171,7 @@ async function reconcileOne(
   { log, name, tracer }: WorkerOptions,
 ): Promise<void> {
   const cause = queue.takeCause(key);
-  const span = reconcileSpan(tracer, name, key, cause);
+  const span = startReconcileSpan(tracer, name, key, cause);
   const trace = span?.traceparent ?? cause?.trace;
   try {
     const result = await reconcile(key, { trace });
@@ -209,7 +209,7 @@ export function isNamespaceTerminating({ status }: ApiError): boolean {
  * Starts the span of one reconcile. It is a child of the span that added the key, and links to events that
  * arrived while the key was waiting.
  */
-function reconcileSpan(
+function startReconcileSpan(
   tracer: Tracer | undefined,
   name: string,
   key: string,

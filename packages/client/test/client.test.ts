@@ -4,20 +4,20 @@ import { Client, isConflict, isNotFound } from '../src/client.js';
 import { MemoryApi } from '../src/memory-api.js';
 import { renewNodeLease } from '../src/node-lease.js';
 import type { ApiStream } from '../src/transport.js';
-import { jsonLine, reply, ScriptedTransport, streamOf, textOf } from './support.js';
+import { jsonLine, jsonResponse, ScriptedTransport, streamOf, textOf } from './support.js';
 
 const podRef = { namespace: 'shop', name: 'web' };
 const pod = { apiVersion: 'v1', kind: 'Pod', metadata: podRef };
 
-function respondingWith(value: unknown, code = 200) {
+function clientWithResponse(value: unknown, code = 200) {
   const transport = new ScriptedTransport();
-  transport.onRequest = () => reply(value, code);
+  transport.onRequest = () => jsonResponse(value, code);
   const client = new Client(transport);
   return { transport, client, pods: client.for(podKind) };
 }
 
 async function watch(stream: ApiStream) {
-  const { transport, pods } = respondingWith({});
+  const { transport, pods } = clientWithResponse({});
   transport.onStream = () => stream;
   const events: unknown[] = [];
   for await (const { type, object } of pods.watch({}, new AbortController().signal))
@@ -26,7 +26,7 @@ async function watch(stream: ApiStream) {
 }
 
 t.test("each verb has the method, path, query and body of Kubernetes' API", async (t) => {
-  const { transport, pods } = respondingWith(pod);
+  const { transport, pods } = clientWithResponse(pod);
   const cases: [() => Promise<unknown>, string, query?: object, body?: object][] = [
     [() => pods.get('shop', 'web', { resourceVersion: '0' }), 'GET pods/web', { resourceVersion: '0' }],
     [() => pods.create(pod), 'POST pods', {}, pod],
@@ -58,7 +58,7 @@ t.test('a response of an unexpected shape causes an ApiError', async (t) => {
     { kind: 'Pod', items: [] },
     { items: [], metadata: null },
   ]) {
-    const { client, pods } = respondingWith(value);
+    const { client, pods } = clientWithResponse(value);
     for (const call of [
       () => pods.get('shop', 'web'),
       () => pods.list(),
@@ -67,12 +67,12 @@ t.test('a response of an unexpected shape causes an ApiError', async (t) => {
       await t.rejects(async (): Promise<unknown> => call(), { code: 500 });
   }
   const scale = { ...pod, kind: 'Scale' };
-  t.strictSame(await respondingWith(scale).client.readScale(deploymentKind, 'shop', 'web'), scale);
+  t.strictSame(await clientWithResponse(scale).client.readScale(deploymentKind, 'shop', 'web'), scale);
 });
 
 t.test("an ApiError carries the response's Status, or uses a non-Status body as its message", async (t) => {
   const getListError = (body: unknown, code: number) =>
-    respondingWith(body, code)
+    clientWithResponse(body, code)
       .pods.list()
       .catch((error) => error);
   const { status } = statusErrors.badRequest('no');
@@ -110,7 +110,7 @@ t.test("a node's Lease is created once, and then renewed", async (t) => {
     metadata: { ownerReferences: [{ kind: 'Node', name: 'a', uid: 'u' }] },
     spec: { holderIdentity: 'a', leaseDurationSeconds: 40, renewTime: '1970-01-01T00:00:10.000000Z' },
   });
-  api.refuse = () => 500;
+  api.injectError = () => 500;
   await t.rejects(renewNodeLease(new Client(api), node, 0), { code: 500 });
   t.equal(api.writeCount('POST leases'), 1);
 });

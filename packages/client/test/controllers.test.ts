@@ -16,15 +16,15 @@ t.test('a 403 for a kind blocks only the controllers that watch it, and a 404 bl
   const log = Object.assign(Object.create(silent), { warn: (fields: unknown) => warnings.push(fields) });
   const api = new MemoryApi();
   const errorCodeByPath: Record<string, number> = { '/api/v1/pods': 403, '/api/v1/services': 404 };
-  api.refuse = (_method, path) => errorCodeByPath[path];
-  const reconciled: string[] = [];
+  api.injectError = (_method, path) => errorCodeByPath[path];
+  const reconciledKeys: string[] = [];
   const makeController = (kind: KindInfo): ControllerOf<ControllerRun> => ({
     name: kind.resource,
     workers: 1,
     start: (context, queue) => {
       context.informer(kind);
       queue.add(kind.resource);
-      return async (key) => void reconciled.push(key);
+      return async (key) => void reconciledKeys.push(key);
     },
   });
   const client = new Client(api);
@@ -34,22 +34,22 @@ t.test('a 403 for a kind blocks only the controllers that watch it, and a 404 bl
   const controllers = [podKind, serviceKind, configMapKind].map(makeController);
   void runControllers(controllers, { world, log, client, events }, stopping.signal);
   await simulation.run({ untilMs: simulation.nowMs + 40_000 });
-  t.strictSame(reconciled, ['services', 'configmaps']);
+  t.strictSame(reconciledKeys, ['services', 'configmaps']);
   t.match(warnings, [
     { resource: 'services' },
     { controller: 'pods', resources: ['pods'] },
     { resource: 'pods' },
   ]);
   t.equal(warnings.length, 3);
-  api.refuse = undefined;
+  api.injectError = undefined;
   await simulation.run({ untilMs: simulation.nowMs + 6_000 });
-  t.equal(reconciled.at(-1), 'pods', 'the controller starts once its kind is allowed');
+  t.equal(reconciledKeys.at(-1), 'pods', 'the controller starts once its kind is allowed');
 });
 
 t.test('controllers share informers and wait for them to sync, and an abort stops both', async (t) => {
   const host = simulatedHost();
   const api = new MemoryApi();
-  const put = (name: string) => api.put('pods', { apiVersion: 'v1', kind: 'Pod', metadata: { name } });
+  const putPod = (name: string) => api.put('pods', { apiVersion: 'v1', kind: 'Pod', metadata: { name } });
   const client = new Client(api);
   const dependencies = { client, events: new EventRecorder({ client, component: 'test', ...host }), ...host };
   const observations: string[] = [];
@@ -57,16 +57,16 @@ t.test('controllers share informers and wait for them to sync, and an abort stop
     name: 'test',
     workers: 1,
     start: ({ informer, release }, queue) => {
-      const released = informer(podKind);
-      t.equal(informer(podKind), released);
+      const releasedInformer = informer(podKind);
+      t.equal(informer(podKind), releasedInformer);
       release(podKind);
-      released.addHandlers({ deleted: () => observations.push('released') });
+      releasedInformer.addHandlers({ deleted: () => observations.push('released') });
       informer(podKind).addHandlers({ deleted: () => observations.push('deleted') });
       queue.add('key');
       return async () => void observations.push(`${informer(podKind).size} pods`);
     },
   };
-  for (const name of 'ab') put(name);
+  for (const name of 'ab') putPod(name);
   const stopping = new AbortController();
   const controllersDone = runControllers([controller], dependencies, stopping.signal);
   await host.advanceTime(1);

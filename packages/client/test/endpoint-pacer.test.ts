@@ -16,16 +16,16 @@ async function syncsOf(
   const startedMs = world.clock.monotonicMs();
   const syncs: string[] = [];
   let version = 0;
-  const pacer = EndpointSyncLimiter.createIfNeeded(world, () => {
+  const limiter = EndpointSyncLimiter.createIfNeeded(world, () => {
     const capturedCount = version;
     return () => syncs.push(`${capturedCount} at ${((world.clock.monotonicMs() - startedMs) / 1000).toFixed(1)}`);
   });
   const changeEndpoints = () => {
     version += 1;
-    pacer?.requestSync();
+    limiter?.requestSync();
   };
   for (const atMs of changeTimesMs) world.timers.setTimeout(changeEndpoints, atMs);
-  world.timers.setTimeout(() => pacer?.stop(), stopMs);
+  world.timers.setTimeout(() => limiter?.stop(), stopMs);
   await simulation.run({ untilMs: 10_000 });
   return syncs;
 }

@@ -80,18 +80,18 @@ function setUpRecorder() {
     ...host,
   };
 }
-const pulled = { type: 'Normal', reason: 'Pulled', message: 'done' } as const;
+const pulledEvent = { type: 'Normal', reason: 'Pulled', message: 'done' } as const;
 
 t.test('an Event names its object and its source, and has the time in its name', async (t) => {
   const { api, recorder, world, advanceTime } = setUpRecorder();
   const metadata = { resourceVersion: '7', ...pod.metadata };
   const nowMs = Math.floor(world.clock.nowMs());
-  recorder.record({ ...pod, metadata }, { fieldPath: 'spec', ...pulled });
-  recorder.record({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'system:node' } }, pulled);
+  recorder.record({ ...pod, metadata }, { fieldPath: 'spec', ...pulledEvent });
+  recorder.record({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'system:node' } }, pulledEvent);
   await advanceTime(1);
   const [podEvent, nodeEvent] = api.list('events');
   t.hasStrict(podEvent, {
-    ...pulled,
+    ...pulledEvent,
     involvedObject: { kind: 'Pod', fieldPath: 'spec', ...metadata },
     source: { component: 'kubelet', host: 'node-1' },
     reportingInstance: 'node-1',
@@ -104,16 +104,16 @@ t.test('an Event names its object and its source, and has the time in its name',
 
 t.test('a recorder rate-limits bursts, survives API errors, and writes nothing after stop', async (t) => {
   const { api, recorder, advanceTime, logMessages } = setUpRecorder();
-  api.refuse = () => 500;
-  for (let count = 0; count < 1_002; count += 1) recorder.record(pod, pulled);
+  api.injectError = () => 500;
+  for (let count = 0; count < 1_002; count += 1) recorder.record(pod, pulledEvent);
   await advanceTime(1);
   t.strictSame([api.writeCount('POST events'), api.writeCount('PATCH events')], [1, 24]);
-  api.refuse = undefined;
+  api.injectError = undefined;
   const childRecorder = recorder.forComponent('other');
   t.equal(recorder.forComponent('other'), childRecorder);
-  for (const reason of ['Begun', 'Waiting']) recorder.record(pod, { ...pulled, type: 'Warning', reason });
+  for (const reason of ['Begun', 'Waiting']) recorder.record(pod, { ...pulledEvent, type: 'Warning', reason });
   recorder.stop();
-  childRecorder.record(pod, pulled);
+  childRecorder.record(pod, pulledEvent);
   await advanceTime(1);
   t.strictSame(api.events, [{ reason: 'Begun', name: 'web', message: 'done' }]);
   t.strictSame(logMessages, ['warn too many events at once; some were dropped']);

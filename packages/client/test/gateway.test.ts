@@ -6,7 +6,7 @@ import t, { type Test } from 'tap';
 import { connectCluster } from '../src/connect.js';
 import { serveGateway } from '../src/program/gateway.adapter.js';
 import { tls } from './loopback-tls.js';
-import { jsonLine, readAll, reply, ScriptedTransport, simulatedHost, streamOf, textOf } from './support.js';
+import { jsonLine, readAll, jsonResponse, ScriptedTransport, simulatedHost, streamOf, textOf } from './support.js';
 
 const listPodsRequest = { method: 'GET', path: '/api/v1/pods' } as const;
 const trustedCa = { 'certificate-authority-data': btoa(tls.caPem) };
@@ -34,7 +34,7 @@ async function connectToGateway(t: Test, user: object = { token: 'own' }, trust:
 
 t.test('a request arrives with its query, body, trace and headers, but without cookies', async (t) => {
   const { api, transport, logMessages } = await connectToGateway(t);
-  api.onRequest = () => reply('made', 201);
+  api.onRequest = () => jsonResponse('made', 201);
   const headers = {
     'impersonate-group': ['a', 'b'],
     accept: 'text/plain',
@@ -94,7 +94,7 @@ t.test('a 403 is logged only if the request was for a Lease', async (t) => {
     [leasePath, 200, 0],
     [leasePath, 403, 1],
   ] as const) {
-    api.onRequest = () => reply({}, code);
+    api.onRequest = () => jsonResponse({}, code);
     await transport.request({ ...listPodsRequest, path });
     t.equal(logMessages.length, warnings);
   }
@@ -118,9 +118,9 @@ t.test('watches and followed logs are streamed, and end when the upstream stream
 
 t.test('request bodies are limited to 4 MiB', async (t) => {
   const { api, transport } = await connectToGateway(t);
-  const post = async (size: number) =>
+  const postBytes = async (size: number) =>
     (await transport.request({ ...listPodsRequest, method: 'POST', body: new Uint8Array(size) })).code;
-  t.strictSame([await post(2 ** 22), await post(2 ** 22 + 1)], [200, 413]);
+  t.strictSame([await postBytes(2 ** 22), await postBytes(2 ** 22 + 1)], [200, 413]);
   t.strictSame(
     api.requests.map(({ body }) => body?.length),
     [2 ** 22],
@@ -134,7 +134,7 @@ t.test('a request aborted after sending fails with 504, and an untrusted server 
     api.onRequest = async ({ signal }) => {
       abortController.abort();
       if (signal !== undefined) await waitForAbort(signal).then(resolve);
-      return reply({});
+      return jsonResponse({});
     };
   });
   await t.rejects(transport.request({ signal: abortController.signal, ...listPodsRequest }), { code: 504 });

@@ -61,13 +61,13 @@ t.test(
 
 t.test('a probe is replaced only if the address changes', async (t) => {
   // "+a" means that a probe for target a was opened, and "-a" that it was closed.
-  const probes: string[] = [];
+  const probeEvents: string[] = [];
   const healthChecks = new HealthChecks(simulatedHost().world, ({ name }) => {
-    probes.push(`+${name}`);
-    return { check: async () => true, close: () => probes.push(`-${name}`) };
+    probeEvents.push(`+${name}`);
+    return { check: async () => true, close: () => probeEvents.push(`-${name}`) };
   });
   healthChecks.setTargets([makeTarget('a'), makeTarget('b'), makeTarget('c')]);
   healthChecks.setTargets([makeTarget('a'), makeTarget('b', 'other'), makeTarget('c', 'c', 2)]);
   healthChecks.stop();
-  t.equal(probes.join(' '), '+a +b +c -b -c +b +c -a -b -c');
+  t.equal(probeEvents.join(' '), '+a +b +c -b -c +b +c -a -b -c');
 });

@@ -3,7 +3,7 @@ import t from 'tap';
 import { Client } from '../src/client.js';
 import { Informer, keyOf, splitKey } from '../src/informer.js';
 import { MemoryApi } from '../src/memory-api.js';
-import { jsonLine, reply, ScriptedTransport, simulatedHost, streamOf } from './support.js';
+import { jsonLine, jsonResponse, ScriptedTransport, simulatedHost, streamOf } from './support.js';
 
 const makePod = (name: string, metadata: Partial<KubeObject['metadata']> = {}) => ({
   apiVersion: 'v1',
@@ -14,7 +14,7 @@ const makePod = (name: string, metadata: Partial<KubeObject['metadata']> = {}) =
 function setUpInformer() {
   const host = simulatedHost();
   const transport = new ScriptedTransport();
-  transport.onRequest = () => reply({ metadata: { resourceVersion: '1' }, items: [] });
+  transport.onRequest = () => jsonResponse({ metadata: { resourceVersion: '1' }, items: [] });
   return { transport, informer: new Informer(new Client(transport), podKind, host), ...host };
 }
 
@@ -71,7 +71,7 @@ t.test('a watch reopens within 50 ms if it ends normally, fails after an event, 
 t.test('a failed list is retried with backoff; only a persistent 403 resolves whenSettled()', async (t) => {
   for (const code of [403, 404, 503]) {
     const { transport, informer, advanceTime } = setUpInformer();
-    transport.onRequest = () => reply('refused', code);
+    transport.onRequest = () => jsonResponse('refused', code);
     const settledWithin = (durationMs: number) =>
       Promise.race([informer.whenSettled().then(() => true), advanceTime(durationMs).then(() => false)]);
     await advanceTime(60_000);

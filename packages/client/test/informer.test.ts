@@ -85,8 +85,8 @@ async function watchTimes(errorResponse: Pick<ApiStream, 'code' | 'headers'>): P
 }
 
 t.test('failed watches are retried with backoff, and not before Retry-After', async (t) => {
-  const plain = await watchTimes({ code: 429, headers: {} });
-  t.ok(plain.length > 5 && plain.length < 20, `${plain.length} watches in 30 s`);
+  const timesWithoutRetryAfter = await watchTimes({ code: 429, headers: {} });
+  t.ok(timesWithoutRetryAfter.length > 5 && timesWithoutRetryAfter.length < 20, `${timesWithoutRetryAfter.length} watches in 30 s`);
   const timesWithRetryAfter = await watchTimes({ code: 429, headers: { 'retry-after': '8' } });
   t.strictSame(
     timesWithRetryAfter.map((timeMs) => Math.floor(timeMs / 1000)),

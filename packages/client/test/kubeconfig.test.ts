@@ -2,7 +2,7 @@ import t from 'tap';
 import { readKubeconfig } from '../src/https/kubeconfig.js';
 import { simulatedHost } from './support.js';
 
-const pem = (name: string) => `-----BEGIN ${name}-----`;
+const fakePem = (name: string) => `-----BEGIN ${name}-----`;
 
 /**
  * Writes a kubeconfig to a simulated disk and parses it. The options override fields of the cluster, of the
@@ -19,7 +19,7 @@ async function writeAndReadKubeconfig({ cluster = {}, user = {}, top = {} }) {
   };
   await runUntilSettled(world.disk.makeDirectory('/kube'));
   await runUntilSettled(world.disk.writeFileAtomic('/kube/config', JSON.stringify(config)));
-  await runUntilSettled(world.disk.writeFileAtomic('/kube/a.pem', pem('FILE')));
+  await runUntilSettled(world.disk.writeFileAtomic('/kube/a.pem', fakePem('FILE')));
   return runUntilSettled(readKubeconfig(world.disk, '/kube/config'));
 }
 
@@ -27,7 +27,7 @@ t.test('file paths are relative to the kubeconfig, and inline *-data fields take
   const user = {
     'client-certificate': 'a.pem',
     'client-key': 'a.pem',
-    'client-key-data': btoa(pem('DATA')),
+    'client-key-data': btoa(fakePem('DATA')),
     tokenFile: 'token',
   };
   t.strictSame(await writeAndReadKubeconfig({ user, cluster: { 'tls-server-name': 'api' } }), {
@@ -35,8 +35,8 @@ t.test('file paths are relative to the kubeconfig, and inline *-data fields take
     serverName: 'api',
     skipsVerification: false,
     caPem: undefined,
-    certPem: pem('FILE'),
-    keyPem: pem('DATA'),
+    certPem: fakePem('FILE'),
+    keyPem: fakePem('DATA'),
     token: undefined,
     tokenFile: '/kube/token',
   });

@@ -27,7 +27,7 @@ function standby() {
     },
     lead: (signal) => waitForAbort(signal),
   });
-  const renew = (holderIdentity: string) =>
+  const renewLeaseAs = (holderIdentity: string) =>
     api.put('leases', {
       apiVersion: 'coordination.k8s.io/v1',
       kind: 'Lease',
@@ -35,24 +35,24 @@ function standby() {
       spec: { holderIdentity, leaseDurationSeconds: 15 },
     });
   const advanceTime = (durationMs: number) => simulation.run({ untilMs: simulation.nowMs + durationMs });
-  return { elector, renew, advanceTime };
+  return { elector, renewLeaseAs, advanceTime };
 }
 
 t.test('a holder whose process has exited is replaced immediately', async (t) => {
-  const { elector, renew, advanceTime } = standby();
-  renew('scheduler-0');
+  const { elector, renewLeaseAs, advanceTime } = standby();
+  renewLeaseAs('scheduler-0');
   elector.start();
   await advanceTime(100);
   t.ok(elector.isLeader);
 });
 
 t.test('a stale address annotation does not cause an early takeover from a client-go holder', async (t) => {
-  const { elector, renew, advanceTime } = standby();
-  renew('host_4f2a');
+  const { elector, renewLeaseAs, advanceTime } = standby();
+  renewLeaseAs('host_4f2a');
   elector.start();
   for (let renewal = 0; renewal < 20; renewal += 1) {
     await advanceTime(2_000);
-    renew('host_4f2a');
+    renewLeaseAs('host_4f2a');
   }
   await advanceTime(14_000);
   t.notOk(elector.isLeader);

@@ -8,7 +8,7 @@ import { Client } from '../src/client.js';
 import { type ElectionOptions, LeaderElector } from '../src/leader-election.js';
 import { watchableProcess } from '../src/process-watch.js';
 import type { ApiRequest } from '../src/transport.js';
-import { reply, ScriptedTransport, simulatedHost, textOf } from './support.js';
+import { jsonResponse, ScriptedTransport, simulatedHost, textOf } from './support.js';
 
 class Election {
   readonly host = simulatedHost();
@@ -28,7 +28,7 @@ class Election {
     const host = simulatedHost(identity, simulation);
     const { world, log, tls, telemetry, steps } = host;
     const transport = new ScriptedTransport();
-    transport.onRequest = (request) => (this.disconnectedElectors.has(identity) ? reply('down', 503) : this.#respond(request));
+    transport.onRequest = (request) => (this.disconnectedElectors.has(identity) ? jsonResponse('down', 503) : this.#respond(request));
     await host.runUntilSettled(serveWire(host, { address: { host: identity, port: 1 }, tls, services: [] }));
     const elector = new LeaderElector({
       world,
@@ -63,12 +63,12 @@ class Election {
 
   #respond({ method, body }: ApiRequest) {
     if (method !== 'POST' && this.lease === undefined) throw apiError('NotFound', 'no Lease');
-    if (method === 'GET') return reply(this.lease);
+    if (method === 'GET') return jsonResponse(this.lease);
     const lease: Lease = JSON.parse(textOf(body));
     if (lease.metadata.resourceVersion !== this.lease?.metadata.resourceVersion)
       throw apiError('Conflict', 'stale');
     this.store(lease);
-    return reply(this.lease);
+    return jsonResponse(this.lease);
   }
 }
 

@@ -35,14 +35,14 @@ t.test('objects are created, patched, bound and deleted as by an apiserver', asy
 t.test('a watch delivers the changes of one kind after a resourceVersion, until aborted', async (t) => {
   const api = new MemoryApi();
   const namespaces = new Client(api).for(namespaceKind);
-  const put = (name: string) =>
+  const putNamespace = (name: string) =>
     api.put('namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name } });
-  put('old');
+  putNamespace('old');
   const { resourceVersion } = (await namespaces.get(undefined, 'old')).metadata;
   api.put('pods', pod);
-  put('old');
+  putNamespace('old');
   const stopping = new AbortController();
-  const nextActions = [() => put('new'), () => api.remove('namespaces', 'old'), () => stopping.abort()];
+  const nextActions = [() => putNamespace('new'), () => api.remove('namespaces', 'old'), () => stopping.abort()];
   const eventTypes: string[] = [];
   for await (const { type } of namespaces.watch({ resourceVersion }, stopping.signal)) {
     eventTypes.push(type);

@@ -14,7 +14,7 @@ import { InferredTraces } from '../src/program/inferred-traces.js';
 import { ObservedLease } from '../src/program/observed-lease.js';
 import type { ApiRequest } from '../src/transport.js';
 import { tls } from './loopback-tls.js';
-import { jsonLine, readAll, reply, ScriptedTransport, simulatedHost, streamOf } from './support.js';
+import { jsonLine, readAll, jsonResponse, ScriptedTransport, simulatedHost, streamOf } from './support.js';
 
 const encode = (value: unknown) => Buffer.from(JSON.stringify(value));
 
@@ -38,7 +38,7 @@ t.test('only an upstream Kubernetes binary gets default flags, and user flags ov
 t.test("the role follows the program's Lease requests and their responses", async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('scheduler-2');
-  const respond = (body: Uint8Array, code = 200) => ({
+  const makeResponse = (body: Uint8Array, code = 200) => ({
     code,
     headers: { 'content-type': 'application/json' },
     body,
@@ -48,7 +48,7 @@ t.test("the role follows the program's Lease requests and their responses", asyn
     world,
     telemetry: silentTelemetry(world, 'scheduler', 'scheduler-2'),
     transport: {
-      request: async ({ body = encode({}) }) => respond(body),
+      request: async ({ body = encode({}) }) => makeResponse(body),
       stream: () => Promise.reject(new Error('nothing is watched')),
       close: async () => undefined,
     },
@@ -61,7 +61,7 @@ t.test("the role follows the program's Lease requests and their responses", asyn
     const path = `/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/${name}`;
     const spec = { holderIdentity, leaseDurationSeconds: 15 };
     const lease = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { name }, spec };
-    const { body } = await observedLease.observe({ method, path }, respond(encode(lease), code));
+    const { body } = await observedLease.observe({ method, path }, makeResponse(encode(lease), code));
     const returnedLease: Lease = JSON.parse(Buffer.from(body).toString());
     return [observedLease.role, holderNameOf(returnedLease)];
   };
@@ -87,7 +87,7 @@ t.test('a write continues the trace of the object that it references, for up to 
   const podTrace = `00-${'a'.repeat(32)}-${'b'.repeat(16)}-01`;
   const uid = world.random.uuid();
   const object = { apiVersion: 'v1', kind: 'Pod', metadata: { namespace: 'default', name: 'web', uid } };
-  traces.received('/api/v1/pods', encode({ type: 'ADDED', object }), podTrace);
+  traces.recordWatchChunk('/api/v1/pods', encode({ type: 'ADDED', object }), podTrace);
   const traceId = (method: ApiRequest['method'], path: string, body = '') =>
     traces.traceFor({ method, path: `/api/v1/namespaces/default/${path}`, body: Buffer.from(body) })?.slice(3, 35);
   t.equal(traceId('POST', 'services/web'), undefined);
@@ -99,7 +99,7 @@ t.test('a write continues the trace of the object that it references, for up to 
   traceId('PUT', 'pods/web/status');
   const ownerReferences = [{ uid: world.random.uuid() }];
   const statusUpdate = { ...object, metadata: { ...object.metadata, ownerReferences } };
-  traces.received('/api/v1/pods', encode({ type: 'MODIFIED', object: statusUpdate }), otherTrace);
+  traces.recordWatchChunk('/api/v1/pods', encode({ type: 'MODIFIED', object: statusUpdate }), otherTrace);
   t.equal(
     traceId('PUT', 'pods/web/status'),
     'a'.repeat(32),
@@ -164,7 +164,7 @@ t.test(
       [undefined, 'false,false,true'],
     ] as const) {
       const { api, hostedProgram, transport, advanceTime } = await hostScript(t, 'exec sleep 600');
-      api.onRequest = () => reply({}, code);
+      api.onRequest = () => jsonResponse({}, code);
       if (code !== undefined) await transport.request({ method: 'GET', path: '/api' });
       const readyStates: boolean[] = [];
       for (const pauseMs of [900, 200, 4_000]) readyStates.push(await advanceTime(pauseMs).then(hostedProgram.ready));
@@ -210,7 +210,7 @@ t.test("a program's failure has its last eight lines, without stack frames", asy
 t.test("renewals extend a program's term, and reads or dry runs do not start a term", async (t) => {
   const host = simulatedHost();
   const transport = new ScriptedTransport();
-  transport.onRequest = () => reply('stale', 409);
+  transport.onRequest = () => jsonResponse('stale', 409);
   const observedLease = new ObservedLease({
     ...host,
     transport,
@@ -233,7 +233,7 @@ t.test("renewals extend a program's term, and reads or dry runs do not start a t
   for (const [pauseMs, request, holderIdentity, role] of steps) {
     await host.advanceTime(pauseMs);
     const spec = { holderIdentity, leaseDurationSeconds: 4 };
-    const response = reply({
+    const response = jsonResponse({
       apiVersion: 'coordination.k8s.io/v1',
       kind: 'Lease',
       metadata: { name: 'lock' },
@@ -266,7 +266,7 @@ t.test("a write continues the latest change's trace, ignoring Leases and own sta
     ['nodes', 'd', 'x', 'c'],
     ['nodes', 'e', 'x', 'e'],
   ] as const) {
-    traces.received(`/api/v1/${resource}`, event, `00-${eventDigit.repeat(32)}-${'1'.repeat(16)}-01`);
+    traces.recordWatchChunk(`/api/v1/${resource}`, event, `00-${eventDigit.repeat(32)}-${'1'.repeat(16)}-01`);
     await advanceTime(1);
     t.equal(traces.traceFor({ method: 'PUT', path: `/api/v1/${resource}/${writePath}` })?.[3], expectedDigit);
   }

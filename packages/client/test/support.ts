@@ -8,7 +8,7 @@ import type { ApiRequest, ApiResponse, ApiStream, ApiTransport } from '../src/tr
 export const textOf = (bytes: Uint8Array | undefined): string => new TextDecoder().decode(bytes);
 export const jsonLine = (value: unknown): Uint8Array => Buffer.from(`${JSON.stringify(value)}\n`);
 const headers = { 'content-type': 'application/json' };
-export const reply = (value: unknown, code = 200): ApiResponse => ({ code, headers, body: jsonLine(value) });
+export const jsonResponse = (value: unknown, code = 200): ApiResponse => ({ code, headers, body: jsonLine(value) });
 
 /** Creates a stream that yields the chunks in order. If a chunk is an Error, the stream throws it. */
 export function streamOf(chunks: readonly (Uint8Array | Error)[], code = 200): ApiStream {
@@ -30,7 +30,7 @@ export async function readAll(stream: Promise<ApiStream>): Promise<string[]> {
 /** A fake ApiTransport that records requests. A test provides the responses by replacing the two handlers. */
 export class ScriptedTransport implements ApiTransport {
   readonly requests: ApiRequest[] = [];
-  onRequest: (request: ApiRequest) => ApiResponse | Promise<ApiResponse> = () => reply({});
+  onRequest: (request: ApiRequest) => ApiResponse | Promise<ApiResponse> = () => jsonResponse({});
   onStream: (request: ApiRequest) => ApiStream = () => streamOf([]);
 
   async request(request: ApiRequest): Promise<ApiResponse> {

@@ -31,12 +31,12 @@ function setUp() {
     child: () => log,
   };
   const startWorkers = (reconcile: Reconcile = async () => undefined, workers = 1) => {
-    const recording: Reconcile = (key, context) => {
+    const recordingReconcile: Reconcile = (key, context) => {
       starts.push(`${key}@${simulation.nowMs}`);
       if (starts.length === reconcilesMax) queue.stop();
       return reconcile(key, context);
     };
-    return runWorkers(queue, recording, { workers, log, tracer, name: 'test' });
+    return runWorkers(queue, recordingReconcile, { workers, log, tracer, name: 'test' });
   };
   return { simulation, queue, tracer, sleep, advanceTime, starts, logLevels, startWorkers };
 }
@@ -228,8 +228,8 @@ t.test("a reconcile's span is a child of its cause, and a retry continues the tr
     return undefined;
   });
   await advanceTime(100);
-  const [failedSpan, retried] = tracer.spans();
-  t.strictSame(spanIds, [failedSpan?.spanId, retried?.spanId]);
+  const [failedSpan, retrySpan] = tracer.spans();
+  t.strictSame(spanIds, [failedSpan?.spanId, retrySpan?.spanId]);
   t.has(failedSpan, {
     name: 'reconcile test',
     attributes: { 'k8s.object': 'a' },
@@ -237,5 +237,5 @@ t.test("a reconcile's span is a child of its cause, and a retry continues the tr
     links: [sampled(1)],
     error: 'stale',
   });
-  t.has(retried, { parentSpanId: failedSpan?.spanId, error: '' });
+  t.has(retrySpan, { parentSpanId: failedSpan?.spanId, error: '' });
 });

@@ -1,5 +1,5 @@
 import { timingsNames, type World } from '@kubelab/world';
-import { periodMs } from '@kubelab/world/duration';
+import { parsePeriodMs } from '@kubelab/world/duration';
 import { FlagError, type Flags } from './flags.js';
 
 /** The flags that select how closely a component follows Kubernetes. */
@@ -32,7 +32,7 @@ export function readBehaviour(
   if (timings === undefined) throw invalidFlagError('timings', timingsNames.join(' or '));
   const isStrict = flags.strict === 'true';
   if (!isStrict && flags.strict !== 'false') throw invalidFlagError('strict', 'true or false');
-  const endpointDelayMs = periodMs(flags['endpoint-delay']);
+  const endpointDelayMs = parsePeriodMs(flags['endpoint-delay']);
   if (endpointDelayMs === undefined) throw invalidFlagError('endpoint-delay', 'a duration such as 2s');
   return { timings: isStrict ? 'kubernetes' : timings, isStrict, endpointDelayMs };
 }

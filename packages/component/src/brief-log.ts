@@ -4,7 +4,7 @@ import type { World } from '@kubelab/world';
 /** Warnings are normal during startup, so they are printed only if startup takes longer than this. */
 const stuckAfterMs = 120_000;
 /** A message is not repeated within this time. */
-const repeatMs = 60_000;
+const repeatIntervalMs = 60_000;
 /** The cache of printed messages is cleared when it reaches this size. */
 const messagesMax = 256;
 
@@ -30,7 +30,7 @@ export function createBriefLog(
       const isStuck = !wasReady && nowMs - startedMs > stuckAfterMs;
       if (!line.startsWith('{"level":"error"') && !(isStuck && line.startsWith('{"level":"warn"'))) return;
       const { error, ...fields } = JSON.parse(line);
-      if (nowMs - (printedAtMs.get(fields.msg) ?? Number.NEGATIVE_INFINITY) < repeatMs) return;
+      if (nowMs - (printedAtMs.get(fields.msg) ?? Number.NEGATIVE_INFINITY) < repeatIntervalMs) return;
       if (printedAtMs.size >= messagesMax) printedAtMs.clear();
       printedAtMs.set(fields.msg, nowMs);
       const msg = error === undefined ? fields.msg : `${fields.msg}: ${error.message ?? error}`;

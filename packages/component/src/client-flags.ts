@@ -30,7 +30,7 @@ export const clientFlags = {
 } as const satisfies Readonly<Record<string, FlagSpec>>;
 
 /** Returns the program that the flags name, if any. Throws FlagError. */
-export function programOf(flags: Flags<typeof clientFlags>) {
+export function programConfigOf(flags: Flags<typeof clientFlags>) {
   const { program: path, 'program-dir': directory } = flags;
   if (path === '') return undefined;
   if (flags.kubeconfig !== '') throw new FlagError('--program cannot be combined with --kubeconfig');

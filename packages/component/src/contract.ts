@@ -54,7 +54,7 @@ export interface RunningComponent {
    */
   killPods?(): Promise<void>;
   /** Freezes or resumes a kubelet's pods, when its whole node is paused. */
-  pauseMachine?(isPaused: boolean): Promise<void>;
+  setPodsPaused?(isPaused: boolean): Promise<void>;
 }
 
 /** Response of `debug.faults`: all faults that were set through the component's debug service. */

@@ -23,11 +23,11 @@ export function createCpuTimesReader(): CpuTimes {
       const { user, system } = process.cpuUsage();
       return { ranMs: (user + system) / 1e3, waitedMs: 0 };
     };
-  const schedstat = reader(schedstatPath);
+  const schedstat = createFileReader(schedstatPath);
   const throttling = throttlingReader();
   return () => {
-    const [ran, waited] = schedstat().split(' ');
-    return { ranMs: Number(ran) / 1e6, waitedMs: Number(waited) / 1e6, ...throttling() };
+    const [runNanos, waited] = schedstat().split(' ');
+    return { ranMs: Number(runNanos) / 1e6, waitedMs: Number(waited) / 1e6, ...throttling() };
   };
 }
 
@@ -40,8 +40,8 @@ function throttlingReader(): () => Pick<ReturnType<CpuTimes>, 'cpuLimit' | 'thro
     [stat, ...limit].every((name) => existsSync(`${cgroupRoot}/${name}`)),
   );
   if (layout === undefined) return () => ({});
-  const stat = reader(`${cgroupRoot}/${layout.stat}`);
-  const limitReaders = layout.limit.map((name) => reader(`${cgroupRoot}/${name}`));
+  const stat = createFileReader(`${cgroupRoot}/${layout.stat}`);
+  const limitReaders = layout.limit.map((name) => createFileReader(`${cgroupRoot}/${name}`));
   return () => {
     const throttledMs = Number(/^throttled_(?:usec|time) (\d+)$/m.exec(stat())?.[1] ?? 0) / layout.unitsPerMs;
     if (throttledMs === 0) return {};
@@ -51,7 +51,7 @@ function throttlingReader(): () => Pick<ReturnType<CpuTimes>, 'cpuLimit' | 'thro
   };
 }
 
-function reader(file: string): () => string {
+function createFileReader(file: string): () => string {
   const descriptor = openSync(file, 'r');
   const buffer = Buffer.alloc(512);
   return () => buffer.toString('latin1', 0, readSync(descriptor, buffer, 0, buffer.length, 0));

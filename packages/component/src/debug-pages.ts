@@ -5,7 +5,7 @@ import { monitoringGroup, type RunningComponent } from './contract.js';
 
 const metricsContentType = 'text/plain; version=0.0.4; charset=utf-8';
 
-interface PagesOptions {
+interface EndpointOptions {
   readonly name: string;
   readonly component: string;
   readonly telemetry: { readonly metrics: Metrics };
@@ -13,18 +13,18 @@ interface PagesOptions {
 }
 
 /** The HTTP endpoints for health checks and Prometheus. */
-export function debugEndpoints(options: PagesOptions): WireService['pages'] {
+export function debugEndpoints(options: EndpointOptions): WireService['pages'] {
   const { metrics } = options.telemetry;
   const readyGauge = metrics.gauge(
     'kubelab_component_ready',
     '1 if the component is ready. A standby is ready, too.',
   );
-  const role = metrics.gauge('kubelab_component_role', '1 for the current role of the component.', ['role']);
+  const roleGauge = metrics.gauge('kubelab_component_role', '1 for the current role of the component.', ['role']);
   metrics.onCollect(() => {
     const component = options.running();
     readyGauge.set({}, component?.ready() === true ? 1 : 0);
-    role.clear();
-    role.set({ role: component?.role() ?? '' }, 1);
+    roleGauge.clear();
+    roleGauge.set({ role: component?.role() ?? '' }, 1);
   });
   return {
     '/healthz': () => textResponse(200, 'ok'),

@@ -125,9 +125,9 @@ function messagesStream({ world, telemetry: { messages } }: DebugOptions): Strea
 
 function spansFeed({ telemetry: { tracer } }: DebugOptions, sinceMs: number): Feed<SpanRecord> {
   return {
-    recent: tracer.spans().filter((span) => span.endMs > sinceMs),
+    recentRecords: tracer.spans().filter((span) => span.endMs > sinceMs),
     subscribe: (listener) => tracer.onEnd(listener),
-    plain: (span) => ({ ...span }),
+    serialize: (span) => ({ ...span }),
   };
 }
 

@@ -5,7 +5,7 @@ import {
   type FaultActivity,
   FaultError,
   faultLimits,
-  type PinnedEnd,
+  type ResolvedSide,
   parseFault,
 } from '@kubelab/chaos';
 import { noBytes, WireError, type WireService } from '@kubelab/wire';
@@ -81,11 +81,11 @@ function parseDesiredFaults<F>(head: unknown, parse: (value: unknown, path: stri
     const fault = parse(propertiesOf(entry).fault, `faults[${index}].fault`);
     if (ends === undefined) return { id, fault };
     const { from, to } = propertiesOf(ends);
-    return { id, fault, ends: { from: parsePinnedEnd(from), to: parsePinnedEnd(to) } };
+    return { id, fault, ends: { from: parseResolvedSide(from), to: parseResolvedSide(to) } };
   });
 }
 
-function parsePinnedEnd(value: unknown): PinnedEnd {
+function parseResolvedSide(value: unknown): ResolvedSide {
   const { uids, ranges } = propertiesOf(value);
   return uids === undefined
     ? { ranges: requireStrings(ranges, 'ends') }

@@ -10,11 +10,11 @@ const pendingMax = 20_000;
 /** A source of records, such as spans or messages, that the debug service streams to a client. */
 export interface Feed<T> {
   /** Records collected so far, oldest first. */
-  readonly recent: readonly T[];
+  readonly recentRecords: readonly T[];
   /** Calls `listener` for each new record until the returned function is called. */
   readonly subscribe: (listener: (record: T) => void) => () => void;
   /** Converts a record to the plain object that is sent; undefined omits it. */
-  readonly plain: (record: T) => Readonly<Record<string, unknown>> | undefined;
+  readonly serialize: (record: T) => Readonly<Record<string, unknown>> | undefined;
   /** Called whenever all pending records have been sent. */
   readonly onDrained?: () => void;
 }
@@ -32,21 +32,21 @@ export async function streamFeed<T>(
   feed: Feed<T>,
   shouldFollow = true,
 ): Promise<void> {
-  let pending: T[] = [...feed.recent];
+  let pendingRecords: T[] = [...feed.recentRecords];
   const stop = feed.subscribe((record) => {
-    if (shouldFollow && pending.length < pendingMax) pending.push(record);
+    if (shouldFollow && pendingRecords.length < pendingMax) pendingRecords.push(record);
   });
   try {
     while (!stream.signal.aborted) {
-      const batch = pending.splice(0, batchSizeMax).flatMap((record) => feed.plain(record) ?? []);
+      const batch = pendingRecords.splice(0, batchSizeMax).flatMap((record) => feed.serialize(record) ?? []);
       if (batch.length > 0) stream.send({ head: batch, payload: noBytes });
       await stream.writable();
-      if (pending.length === 0) feed.onDrained?.();
-      if (!shouldFollow && pending.length === 0) return;
+      if (pendingRecords.length === 0) feed.onDrained?.();
+      if (!shouldFollow && pendingRecords.length === 0) return;
       await world.timers.sleep(batchIntervalMs);
     }
   } finally {
-    pending = [];
+    pendingRecords = [];
     stop();
   }
 }

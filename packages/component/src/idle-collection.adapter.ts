@@ -10,7 +10,7 @@ const checkIntervalMs = 15_000;
  */
 const checkJitterMs = 2_000;
 /** A process that used more CPU time than this between two checks is busy; its garbage is collected later. */
-const quietCpuMs = 0.2 * checkIntervalMs;
+const idleCpuMsMax = 0.2 * checkIntervalMs;
 /** Minimum growth since the last collection, in bytes and as a factor. Less is not worth a pause. */
 const growthBytesMin = 2 * 2 ** 20;
 const growthFactorMin = 1.1;
@@ -71,7 +71,7 @@ export function createIdleCollector(collect: () => Promise<void>, readUsage: () 
   let checksSinceCollection = checksWhileStable;
   return async () => {
     const { bytes, bufferBytes, cpuMs } = readUsage();
-    const isIdle = cpuMs - lastCpuMs < quietCpuMs;
+    const isIdle = cpuMs - lastCpuMs < idleCpuMsMax;
     lastCpuMs = cpuMs;
     checksSinceCollection += 1;
     const hasGrown = bytes >= Math.max(retainedUsage.bytes + growthBytesMin, retainedUsage.bytes * growthFactorMin);

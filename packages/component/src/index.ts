@@ -1,4 +1,4 @@
-export { clientFlags, programOf } from './client-flags.js';
+export { clientFlags, programConfigOf } from './client-flags.js';
 export * from './contract.js';
 export { dataDirectoryError, withDataDirectory } from './data-directory.js';
 export { type DebugOptions, debugService } from './debug-service.js';

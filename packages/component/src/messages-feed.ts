@@ -48,7 +48,7 @@ export function messagesFeed(
   const senders = isRecord(head) && Array.isArray(head.contentsOf) ? new Set(head.contentsOf) : undefined;
   const contentBudget = new ContentBudget();
   return {
-    recent: messages.recent().filter((record) => record.timeMs > sinceMs && isClusterTraffic(record)),
+    recentRecords: messages.recent().filter((record) => record.timeMs > sinceMs && isClusterTraffic(record)),
     subscribe: (listener) => {
       const onMessage: MessageListener = (record, readContent) => {
         if (!isClusterTraffic(record)) return;
@@ -62,7 +62,7 @@ export function messagesFeed(
         stop();
       };
     },
-    plain: (record) => Object.fromEntries(Object.entries(record).filter(([, value]) => value !== undefined)),
+    serialize: (record) => Object.fromEntries(Object.entries(record).filter(([, value]) => value !== undefined)),
     onDrained: () => contentBudget.refill(),
   };
 }

@@ -13,17 +13,17 @@ export class PackedBytes {
    * The compressed data, stored as a Latin-1 string. The Buffer that zlib returns would keep a larger buffer
    * in memory.
    */
-  readonly #packed: string;
+  readonly #packedData: string;
   readonly #unpackedLength: number;
   #unpacked: WeakRef<Buffer> | undefined;
 
   constructor(bytes: Uint8Array | string) {
     this.#unpackedLength = Buffer.byteLength(bytes);
-    this.#packed = deflateRawSync(bytes, { level: 1 }).toString('latin1');
+    this.#packedData = deflateRawSync(bytes, { level: 1 }).toString('latin1');
   }
 
   get packedLength(): number {
-    return this.#packed.length;
+    return this.#packedData.length;
   }
 
   /**
@@ -36,7 +36,7 @@ export class PackedBytes {
     // If the chunk is larger than the output, zlib needs only one buffer. Its usual small chunks would
     // fragment malloc's heap.
     const chunkSize = this.#unpackedLength + chunkBytesMin;
-    const bytes = inflateRawSync(Buffer.from(this.#packed, 'latin1'), { chunkSize });
+    const bytes = inflateRawSync(Buffer.from(this.#packedData, 'latin1'), { chunkSize });
     this.#unpacked = new WeakRef(bytes);
     return bytes;
   }

@@ -21,14 +21,14 @@ export function readPeersFile(path: string, knownFlags: readonly string[]): Reco
 }
 
 /**
- * Calls `reread` now, and whenever the file may have changed. If the callback throws FlagError, the error is
+ * Calls `reload` now, and whenever the file may have changed. If the callback throws FlagError, the error is
  * logged. The watch is on the directory, because the file is replaced by an atomic rename.
  */
-export function watchPeersFile(path: string, log: Logger, reread: () => void): void {
+export function watchPeersFile(path: string, log: Logger, reload: () => void): void {
   let lastProblem: string | undefined;
   const tryReload = () => {
     try {
-      reread();
+      reload();
       lastProblem = undefined;
     } catch (error) {
       if (!(error instanceof FlagError)) throw error;
@@ -38,16 +38,16 @@ export function watchPeersFile(path: string, log: Logger, reread: () => void): v
     }
   };
   // Falls back to polling. A few large clusters can use up Linux's 128 inotify instances per user.
-  const poll = (error: unknown) => {
+  const startPolling = (error: unknown) => {
     log.warn({ error, path }, `cannot watch the directory; polling the file every ${pollIntervalMs} ms`);
     setInterval(tryReload, pollIntervalMs).unref();
   };
   try {
     watch(dirname(path), { persistent: false }, (_event, name) => {
       if (name === null || name === basename(path)) tryReload();
-    }).once('error', poll);
+    }).once('error', startPolling);
   } catch (error) {
-    poll(error);
+    startPolling(error);
   }
   tryReload();
 }

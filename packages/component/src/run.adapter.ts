@@ -11,7 +11,7 @@ import {
   formatLogLine,
   type LogLevel,
   logFileMiB,
-  processMetrics,
+  registerProcessMetrics,
   type Telemetry,
 } from '@kubelab/telemetry';
 import { createLinks, type WireService } from '@kubelab/wire';
@@ -228,7 +228,7 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
     stopForUpgrade(telemetry, kubernetesVersion, readVersion());
     return updateFlags(flags, readFlags());
   });
-  processMetrics(telemetry.metrics);
+  registerProcessMetrics(telemetry.metrics);
   collectGarbageWhenIdle(world, telemetry);
   telemetry.messages.follow(createGcTrigger(() => collectGarbage('minor')));
   const exporter = startSpanExporter(telemetry);
@@ -391,10 +391,10 @@ function stopOnSignals(
  * nothing.
  */
 function stopWithParent(): void {
-  const parent = process.ppid;
+  const parentPid = process.ppid;
   const pollParent = () => {
     setInterval(() => {
-      if (process.ppid !== parent) process.kill(process.pid, 'SIGTERM');
+      if (process.ppid !== parentPid) process.kill(process.pid, 'SIGTERM');
     }, parentCheckMs).unref();
   };
   const stdinStats = fstatSync(0);

@@ -75,7 +75,7 @@ async function performAction(
   const afterResponse = (work: () => void) => void setTimeout(work, responseWaitMs);
   switch (action) {
     case 'kill':
-      requireInit(options.name, 'SIGKILL');
+      requireInitProcess(options.name, 'SIGKILL');
       afterResponse(() => process.kill(process.pid, 'SIGKILL'));
       return;
     case 'restart':
@@ -88,8 +88,8 @@ async function performAction(
       await runWithExpiredCertificate(options, afterResponse);
       return;
     case 'pause':
-      requireInit(options.name, 'SIGSTOP');
-      await (wholeNode ? pauseWithMachine(options) : startHelper(options));
+      requireInitProcess(options.name, 'SIGSTOP');
+      await (wholeNode ? pauseWithPods(options) : startHelper(options));
       return;
     default:
       action satisfies never;
@@ -110,13 +110,13 @@ async function stop(options: SelfControlOptions, wholeNode: boolean): Promise<vo
   let isPaused = false;
   const applyAction = async (action: unknown, withPods: boolean): Promise<void> => {
     if (action === 'freezePods' || action === 'resumePods')
-      return component?.pauseMachine?.(action === 'freezePods');
+      return component?.setPodsPaused?.(action === 'freezePods');
     if (action !== 'stop' && action !== 'pause')
       throw new WireError(
         'invalidArgument',
         `to continue, send { action: ${isPaused ? 'resume' : 'start'} }`,
       );
-    if (withPods) await (action === 'stop' ? component?.killPods?.() : component?.pauseMachine?.(true));
+    if (withPods) await (action === 'stop' ? component?.killPods?.() : component?.setPodsPaused?.(true));
     isPaused = action === 'pause';
   };
   await serveOnHoldPort(options, {
@@ -139,28 +139,28 @@ async function stop(options: SelfControlOptions, wholeNode: boolean): Promise<vo
   );
 }
 
-async function pauseWithMachine(options: SelfControlOptions): Promise<void> {
+async function pauseWithPods(options: SelfControlOptions): Promise<void> {
   const component = options.getComponent();
-  const resume = () =>
+  const resumePods = () =>
     component
-      ?.pauseMachine?.(false)
+      ?.setPodsPaused?.(false)
       .catch((error: unknown) =>
         options.context.telemetry.log.error({ error }, 'the pods could not be resumed'),
       );
   try {
-    await component?.pauseMachine?.(true);
+    await component?.setPodsPaused?.(true);
     await startHelper(options);
   } catch (error) {
-    await resume();
+    await resumePods();
     throw error;
   }
-  process.once('SIGCONT', () => void resume());
+  process.once('SIGCONT', () => void resumePods());
 }
 
 /**
  * The kernel does not deliver SIGKILL or SIGSTOP to process 1 of a container, even if it sends them itself.
  */
-function requireInit(name: string, signal: string): void {
+function requireInitProcess(name: string, signal: string): void {
   if (process.pid === 1)
     throw new WireError(
       'failedPrecondition',

@@ -6,7 +6,7 @@ const settleMs = 100;
 /** Time for `nft monitor` to start listening. One check afterwards finds tables that were removed earlier. */
 const monitorStartupMs = 1_000;
 /** `nft monitor` is started again at most once in this time. */
-const restartMs = 10_000;
+const restartDelayMs = 10_000;
 const commandTimeoutMs = 20_000;
 const outputBytesMax = 2 ** 20;
 const env = { PATH: '/usr/sbin:/sbin:/usr/bin:/bin' };
@@ -92,7 +92,7 @@ export class TableWatch {
   async #restartAfterExit(child: ChildProcess): Promise<void> {
     const monitor = this.#monitor;
     if (monitor === undefined || (await monitor) !== child) return;
-    await this.#options.world.timers.sleep(restartMs);
+    await this.#options.world.timers.sleep(restartDelayMs);
     if (this.#monitor !== monitor) return;
     this.#monitor = this.#startMonitor();
   }
@@ -122,14 +122,14 @@ export class TableWatch {
     const { log } = this.#options;
     // Take the snapshot first: a table that is created while nft runs may be missing from nft's list.
     const watchedTables = [...this.#tables.keys()];
-    const present = await this.#listTables().catch((error: unknown) => {
+    const existingTables = await this.#listTables().catch((error: unknown) => {
       log.warn({ error }, 'the nftables tables could not be listed');
       return undefined;
     });
-    if (present === undefined) return;
+    if (existingTables === undefined) return;
     for (const table of watchedTables) {
       const onLost = this.#tables.get(table);
-      if (onLost === undefined || present.has(`table ${table}`)) continue;
+      if (onLost === undefined || existingTables.has(`table ${table}`)) continue;
       log.warn({ table }, 'another program removed this nftables table; recreating it');
       this.#tables.delete(table);
       onLost();

@@ -12,11 +12,11 @@ t.test('createBriefLog prints errors without repeats, and warnings only while st
   const world = createRealWorld({ host: 'dns-0' });
   const clock = { ...world.clock, monotonicMs: () => nowMs };
   const events = new EventEmitter();
-  const respond = () => {
+  const pollReadiness = () => {
     events.emit('asked');
     return isReady;
   };
-  const destination = createBriefLog({ ...world, clock }, { isReady: respond, print });
+  const destination = createBriefLog({ ...world, clock }, { isReady: pollReadiness, print });
   const { log } = createTelemetry({ component: 'dns', instance: 'dns-0', world, destination });
   log.warn({}, 'no apiserver yet');
   log.error({ error: new Error('disk full') }, 'cannot write');

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { clientFlags, programOf, withKubeconfigDefaults } from '../src/client-flags.js';
+import { clientFlags, programConfigOf, withKubeconfigDefaults } from '../src/client-flags.js';
 import { parseFlags } from '../src/flags.js';
 
 t.test('--name, --listen and the TLS flags get defaults only with a non-empty --kubeconfig', async (t) => {
@@ -11,7 +11,7 @@ t.test('--name, --listen and the TLS flags get defaults only with a non-empty --
 
 t.test('--program-dir must be absolute, and --program-args must be a JSON list of strings', async (t) => {
   const parseProgram = (...args: string[]) =>
-    programOf(parseFlags(clientFlags, ['--program=/bin/mine', ...args]));
+    programConfigOf(parseFlags(clientFlags, ['--program=/bin/mine', ...args]));
   t.match(parseProgram('--program-dir=/d', '--program-args=["a b"]'), { path: '/bin/mine', args: ['a b'] });
   t.throws(() => parseProgram(), /absolute paths/);
   t.throws(() => parseProgram('--program-dir=/d', '--program-args=[1]'), /JSON list of strings/);

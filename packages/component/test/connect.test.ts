@@ -31,9 +31,9 @@ async function loadCredentials(name: string): Promise<TlsMaterial> {
   });
 }
 
-/** Accepts WebSockets and closes them. `resumed` records for each one whether it resumed a TLS session. */
+/** Accepts WebSockets and closes them. `sessionResumptions` records for each one whether it resumed a TLS session. */
 async function startWebSocketServer(tls: TlsMaterial) {
-  const resumed: boolean[] = [];
+  const sessionResumptions: boolean[] = [];
   const server = createHttps({
     ca: tls.caPem,
     cert: tls.certPem,
@@ -41,7 +41,7 @@ async function startWebSocketServer(tls: TlsMaterial) {
     requestCert: true,
     rejectUnauthorized: true,
   });
-  server.on('secureConnection', (socket) => void resumed.push(socket.isSessionReused()));
+  server.on('secureConnection', (socket) => void sessionResumptions.push(socket.isSessionReused()));
   server.on('upgrade', ({ headers }, socket) => {
     const acceptKey = createHash('sha1')
       .update(`${headers['sec-websocket-key']}${webSocketGuid}`)
@@ -52,11 +52,11 @@ async function startWebSocketServer(tls: TlsMaterial) {
     );
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  return { server, resumed, port: (server.address() as AddressInfo).port };
+  return { server, sessionResumptions, port: (server.address() as AddressInfo).port };
 }
 
 t.test('a second connection resumes the TLS session', async (t) => {
-  const { server, resumed, port } = await startWebSocketServer(await loadCredentials('apiserver-0'));
+  const { server, sessionResumptions, port } = await startWebSocketServer(await loadCredentials('apiserver-0'));
   t.teardown(() => server.close());
   const tls = await loadCredentials('scheduler-0');
   const connectAndGetPeer = async (material: TlsMaterial) => {
@@ -73,7 +73,7 @@ t.test('a second connection resumes the TLS session', async (t) => {
   const firstPeerName = await connectAndGetPeer(tls);
   t.equal(await connectAndGetPeer(tls), firstPeerName, 'a resumed session reports the same peer name');
   await connectAndGetPeer({ ...tls });
-  t.strictSame(resumed, [false, true, false], 'a different credentials object starts a new session');
+  t.strictSame(sessionResumptions, [false, true, false], 'a different credentials object starts a new session');
 });
 
 t.test('a failed connection attempt has the error code timeout, aborted, tls or refused', async (t) => {
@@ -93,9 +93,9 @@ t.test('a failed connection attempt has the error code timeout, aborted, tls or 
   await t.rejects(tryConnect(), { code: 'timeout' });
   await t.rejects(tryConnect(AbortSignal.abort()), { code: 'aborted' });
   const controller = new AbortController();
-  const pending = tryConnect(controller.signal);
+  const pendingAttempt = tryConnect(controller.signal);
   controller.abort();
-  await t.rejects(pending, { code: 'aborted' });
+  await t.rejects(pendingAttempt, { code: 'aborted' });
   const nextConnection = once(unresponsive, 'connection');
   await t.rejects(tryConnect(undefined, { ...tls, keyPem: 'damaged' }), { code: 'tls' });
   const [abandonedSocket]: Socket[] = await nextConnection;

@@ -10,22 +10,22 @@ t.test('without follow, a feed sends all existing records and then unsubscribes'
     send: ({ head }) => sentBatches.push(head) > 0,
     writable: async () => undefined,
   };
-  const recent = Array.from({ length: 4_500 }, (_, index) => index);
+  const recentRecords = Array.from({ length: 4_500 }, (_, index) => index);
   let listenerCount = 0;
   const feed: Feed<number> = {
-    recent,
+    recentRecords,
     subscribe: () => {
       listenerCount += 1;
       return () => {
         listenerCount -= 1;
       };
     },
-    plain: (index) => ({ at: index }),
+    serialize: (index) => ({ at: index }),
   };
   await streamFeed(createRealWorld({ host: '127.0.0.1' }), stream, feed, false);
   t.strictSame(
     sentBatches.flat(),
-    recent.map((index) => ({ at: index })),
+    recentRecords.map((index) => ({ at: index })),
   );
   t.equal(sentBatches.length, 3, '4,500 records are sent in batches of up to 2,000');
   t.equal(listenerCount, 0);

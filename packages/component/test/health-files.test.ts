@@ -7,7 +7,7 @@ import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { maintainHealthFiles } from '../src/health-files.adapter.js';
 
-const root = resolve(dirname(fileURLToPath(import.meta.url)), '../../../..');
+const repoRoot = resolve(dirname(fileURLToPath(import.meta.url)), '../../../..');
 const world = createRealWorld({ host: 'test' });
 const { log } = silentTelemetry(world, 'test', 'test');
 
@@ -18,7 +18,7 @@ const { log } = silentTelemetry(world, 'test', 'test');
 function runHealthCheck(directory: string, state = 'ready') {
   return new Promise<{ code: number; stdout: string }>((done) => {
     const env = { ...process.env, KUBELAB_HEALTH_DIRECTORY: directory };
-    const args = [join(root, 'deploy/healthy.sh'), 'tiny-0', state, '1'];
+    const args = [join(repoRoot, 'deploy/healthy.sh'), 'tiny-0', state, '1'];
     const child = execFile('sh', args, { env }, (_error, stdout) =>
       done({ code: child.exitCode ?? -1, stdout: stdout.trim() }),
     );

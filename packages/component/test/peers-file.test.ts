@@ -41,7 +41,7 @@ t.test('the error for an invalid peers file has its path and the reason', async 
 
 t.test('a replaced file is reloaded; if it is invalid, the previous values stay', async (t) => {
   const path = `${t.testdir()}/peers.json`;
-  const replace = (apiserver: string) => {
+  const replacePeersFile = (apiserver: string) => {
     writeFileSync(`${path}.new`, JSON.stringify({ format: 1, flags: { apiserver } }));
     renameSync(`${path}.new`, path);
   };
@@ -55,16 +55,16 @@ t.test('a replaced file is reloaded; if it is invalid, the previous values stay'
     world: createRealWorld({ host: 'test' }),
     destination: { write: (line) => onLogLine(line) },
   });
-  replace('a:1');
+  replacePeersFile('a:1');
   const readFlags = () => parseFlags(specs, [], readPeersFile(path, knownFlags));
   const flags = readFlags();
   watchPeersFile(path, log, () => updateFlags(flags, readFlags()));
-  replace('no port');
+  replacePeersFile('no port');
   t.match(
     await new Promise((resolve) => (onLogLine = resolve)),
     /must be HOST:PORT.*keeping the previous values/,
   );
   t.strictSame(flags.apiserver.current, [{ host: 'a', port: 1 }]);
-  replace('b:2');
+  replacePeersFile('b:2');
   t.strictSame(await new Promise((resolve) => flags.apiserver.onChange(resolve)), [{ host: 'b', port: 2 }]);
 });

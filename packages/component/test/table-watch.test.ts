@@ -4,13 +4,13 @@ import t from 'tap';
 import { TableWatch } from '../src/table-watch.js';
 
 t.test('an nftables table created while nft lists the tables is not reported as removed', async (t) => {
-  const real = createRealWorld({ host: 'component-test' });
+  const realWorld = createRealWorld({ host: 'component-test' });
   const removedTables: string[] = [];
   const watchTable = (table: string) => watch.watch(table, () => removedTables.push(table));
   const world: World = {
-    ...real,
+    ...realWorld,
     processes: {
-      ...real.processes,
+      ...realWorld.processes,
       spawn: async () => ({ pid: 0, exited: new Promise(() => undefined), kill: () => undefined }),
       run: async () => {
         // This fake `nft list tables` reports only "ip kept". The table "ip new" is added while the command
@@ -21,10 +21,10 @@ t.test('an nftables table created while nft lists the tables is not reported as 
       },
     },
   };
-  const watch = new TableWatch({ world, log: silentTelemetry(real, 'kube-proxy', 'test').log });
+  const watch = new TableWatch({ world, log: silentTelemetry(realWorld, 'kube-proxy', 'test').log });
   t.teardown(() => watch.stop());
   watchTable('ip kept');
   watchTable('ip gone');
-  while (removedTables.length === 0) await real.timers.sleep(10);
+  while (removedTables.length === 0) await realWorld.timers.sleep(10);
   t.strictSame(removedTables, ['ip gone']);
 });

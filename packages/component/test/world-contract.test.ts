@@ -11,12 +11,12 @@ import {
 import t, { type Test } from 'tap';
 
 const host = '127.0.0.1';
-const real = createRealWorld({ host });
+const realWorld = createRealWorld({ host });
 const directory = t.testdir();
 const subject = (name: string) => ({ name, commonName: name, organizations: ['tests'], hosts: [host] });
-await ensurePki(real, directory, [subject('server'), subject('client')]);
+await ensurePki(realWorld, directory, [subject('server'), subject('client')]);
 const tlsOf = (name: string) =>
-  loadTls(real, {
+  loadTls(realWorld, {
     caFile: `${directory}/ca.crt`,
     certFile: `${directory}/${name}.crt`,
     keyFile: `${directory}/${name}.key`,
@@ -30,9 +30,9 @@ const textOf = (data: Uint8Array) => Buffer.from(data).toString();
 type ContractTest = (t: Test, world: World, folder: string) => Promise<void>;
 
 function testInEachWorld(title: string, runTest: ContractTest): void {
-  t.test(`real: ${title}`, (t) => runTest(t, real, t.testdir()));
+  t.test(`real: ${title}`, (t) => runTest(t, realWorld, t.testdir()));
   t.test(`in one process: ${title}`, (t) =>
-    runTest(t, { ...real, network: createInProcessNetwork(real.timers) }, t.testdir()),
+    runTest(t, { ...realWorld, network: createInProcessNetwork(realWorld.timers) }, t.testdir()),
   );
   t.test(`simulated: ${title}`, async (t) => {
     const simulation = createSimulation({ seed: 1 });

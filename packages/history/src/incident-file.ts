@@ -9,8 +9,8 @@ import { timelineRows } from './timeline.js';
  * Renders an incident report as a standalone HTML file, which needs no cluster, network or scripts. The file
  * contains the descriptions and times of the incident's steps, but no objects, log lines or credentials.
  */
-export function renderIncidentHtml(recorded: Incident, options: { readonly all: boolean }): string {
-  const incident = redactIncident(recorded);
+export function renderIncidentHtml(recordedIncident: Incident, options: { readonly all: boolean }): string {
+  const incident = redactIncident(recordedIncident);
   const footer = element('footer', {}, 'Recorded by kubelab. Times count from the failure.');
   const body = element('main', { class: 'story' }, ...savedIncident(incident, options), footer);
   return renderHtmlDocument({ title: `Incident ${incident.id}: ${incident.title}`, body, styles: '' });
@@ -20,8 +20,8 @@ export function renderIncidentHtml(recorded: Incident, options: { readonly all: 
  * Removes credentials from every string in the incident. Redaction at recording time does not cover titles,
  * remedies or steps from earlier releases.
  */
-export function redactIncident(recorded: Incident): Incident {
-  return JSON.parse(JSON.stringify(recorded), (_key, value: unknown) =>
+export function redactIncident(recordedIncident: Incident): Incident {
+  return JSON.parse(JSON.stringify(recordedIncident), (_key, value: unknown) =>
     typeof value === 'string' ? redactText(value) : value,
   );
 }

@@ -52,11 +52,11 @@ function recoveryTexts(incident: Incident): string[] {
     recoveredMs === undefined ? 0 : waitedMs(timelineRows(incident, { all: true }), recoveredMs, startMs);
   const outcome = outcomeText(incident).replace(/^./, (letter) => letter.toUpperCase());
   const timers = timersMs < 1 ? [] : [`Timers account for ${spanText(timersMs)}.`];
-  const remaining = open.filter((text) => text !== title);
+  const openProblems = open.filter((text) => text !== title);
   return [
     [`${outcome}.`, ...timers, ...notes].join(' '),
-    ...(remaining.length === 0
+    ...(openProblems.length === 0
       ? []
-      : [`${incident.isStale ? 'Last seen' : 'Still open'}: ${remaining.join('; ')}.`]),
+      : [`${incident.isStale ? 'Last seen' : 'Still open'}: ${openProblems.join('; ')}.`]),
   ];
 }

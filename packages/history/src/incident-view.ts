@@ -53,14 +53,14 @@ function summaryMarkup(incident: Incident, links: TimelineLinks): Markup {
       paragraphs.map((text) => element('p', { class: styles[heading] }, text)),
     ),
   );
-  const related = (incident.overlapping ?? []).map((otherIncident) =>
+  const relatedLinks = (incident.overlapping ?? []).map((otherIncident) =>
     element('p', {}, element('a', { href: links.incident?.(otherIncident.id) }, overlapText(incident, otherIncident))),
   );
   return element(
     'dl',
     { class: 'story-card story-summary story-postmortem' },
     ...sections,
-    ...renderEntry('Related', related),
+    ...renderEntry('Related', relatedLinks),
   );
 }
 
@@ -68,14 +68,14 @@ function factsMarkup(incident: Incident, rows: readonly TimelineRow[]): Markup {
   const { recoveredMs, steps, open, state } = incident;
   const renderFact = (name: string, value: string, tone = 'plain') =>
     element('div', { class: `is-${tone}` }, element('dt', {}, name), element('dd', {}, value));
-  const recovery = recoveryText(incident);
+  const recoveryTime = recoveryText(incident);
   const waited = waitedMs(rows, recoveredMs ?? Number.POSITIVE_INFINITY, incident.startMs);
   const componentCount = new Set(steps.map(({ instance }) => instance)).size;
   return element(
     'dl',
     { class: 'story-facts' },
-    recovery === undefined ? undefined : renderFact(`${recoveryLabel(incident)} after`, recovery, 'good'),
-    state === 'ongoing' && recovery === undefined ? renderFact('Recovered', 'not yet', 'bad') : undefined,
+    recoveryTime === undefined ? undefined : renderFact(`${recoveryLabel(incident)} after`, recoveryTime, 'good'),
+    state === 'ongoing' && recoveryTime === undefined ? renderFact('Recovered', 'not yet', 'bad') : undefined,
     waited < 1 ? undefined : renderFact('Spent waiting for timers', spanText(waited), 'wait'),
     renderFact(`Steps of ${pluralize(componentCount, 'component')}`, String(steps.length)),
     renderFact('Still open', open.length === 0 ? 'nothing' : open.join('; '), open.length === 0 ? 'plain' : 'open'),

@@ -7,7 +7,7 @@ import { classifyWait, podOf, type Wait } from './timeline.js';
  * dashboard.
  */
 
-const padded = (value: number, digits = 2) => String(value).padStart(digits, '0');
+const zeroPad = (value: number, digits = 2) => String(value).padStart(digits, '0');
 
 /** Returns `12 ms`, `4.2 s`, `3 min 20 s` or `2 h 5 min`. */
 export function spanText(ms: number): string {
@@ -25,8 +25,8 @@ export function offsetText(ms: number): string {
   const absoluteMs = Math.abs(Math.round(ms));
   if (absoluteMs < 60_000) return `${sign}${(absoluteMs / 1_000).toFixed(3)} s`;
   const minutes = Math.floor(absoluteMs / 60_000);
-  const hoursAndMinutes = minutes < 60 ? minutes : `${Math.floor(minutes / 60)}:${padded(minutes % 60)}`;
-  return `${sign}${hoursAndMinutes}:${padded(Math.floor(absoluteMs / 1_000) % 60)}.${padded(absoluteMs % 1_000, 3)}`;
+  const hoursAndMinutes = minutes < 60 ? minutes : `${Math.floor(minutes / 60)}:${zeroPad(minutes % 60)}`;
+  return `${sign}${hoursAndMinutes}:${zeroPad(Math.floor(absoluteMs / 1_000) % 60)}.${zeroPad(absoluteMs % 1_000, 3)}`;
 }
 
 /**
@@ -35,10 +35,10 @@ export function offsetText(ms: number): string {
  */
 export function dateText(ms: number): string {
   const date = new Date(ms);
-  const day = [date.getFullYear(), padded(date.getMonth() + 1), padded(date.getDate())].join('-');
-  const time = [date.getHours(), date.getMinutes(), date.getSeconds()].map((part) => padded(part)).join(':');
+  const day = [date.getFullYear(), zeroPad(date.getMonth() + 1), zeroPad(date.getDate())].join('-');
+  const time = [date.getHours(), date.getMinutes(), date.getSeconds()].map((part) => zeroPad(part)).join(':');
   const offsetMinutes = -date.getTimezoneOffset();
-  const minutes = Math.abs(offsetMinutes) % 60 === 0 ? '' : `:${padded(Math.abs(offsetMinutes) % 60)}`;
+  const minutes = Math.abs(offsetMinutes) % 60 === 0 ? '' : `:${zeroPad(Math.abs(offsetMinutes) % 60)}`;
   const zone =
     offsetMinutes === 0
       ? ''
@@ -86,13 +86,13 @@ export function overlapText(
 
 export function outcomeText(incident: IncidentSummary): string {
   if (incident.isWithdrawn) return 'withdrawn';
-  const recovery = recoveryText(incident);
+  const recoveryTime = recoveryText(incident);
   const [unconfirmed] = unconfirmedServices(incident);
-  if (recovery !== undefined && unconfirmed !== undefined) {
-    return `presumed recovered after ${recovery}: no successful connection to Service ${unconfirmed} has confirmed it`;
+  if (recoveryTime !== undefined && unconfirmed !== undefined) {
+    return `presumed recovered after ${recoveryTime}: no successful connection to Service ${unconfirmed} has confirmed it`;
   }
-  if (recovery !== undefined)
-    return `recovered after ${recovery}${hasRelapsed(incident) ? ', with a later relapse' : ''}`;
+  if (recoveryTime !== undefined)
+    return `recovered after ${recoveryTime}${hasRelapsed(incident) ? ', with a later relapse' : ''}`;
   const { state, startMs, repairedMs } = incident;
   if (state === 'unknown') return 'unknown, because the first steps of the incident have expired';
   if (incident.isStale) return 'unknown, because history-0 cannot store new steps';

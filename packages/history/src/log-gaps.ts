@@ -7,7 +7,7 @@ import type { Gap } from './status.js';
 export type LogEntry = { readonly line: LogLine } | { readonly gap: Gap };
 
 /** A response has at most 200 gaps, so remembering this many is enough to detect repeats. */
-const rememberedMax = 1_000;
+const seenGapsMax = 1_000;
 
 export function gapText({ count, source }: Gap): string {
   return `${count.toLocaleString('en')} ${count === 1 ? 'line' : 'lines'} of ${source} ${count === 1 ? 'was' : 'were'} lost`;
@@ -40,7 +40,7 @@ export class SeenGaps {
     const keyOf = ({ source, timeMs, count }: Gap) => `${timeMs} ${count} ${source}`;
     const unseen = gaps.filter((gap) => !this.#keys.has(keyOf(gap)));
     for (const gap of unseen) this.#keys.add(keyOf(gap));
-    for (const key of this.#keys) if (this.#keys.size > rememberedMax) this.#keys.delete(key);
+    for (const key of this.#keys) if (this.#keys.size > seenGapsMax) this.#keys.delete(key);
     return unseen.sort((a, b) => a.timeMs - b.timeMs);
   }
 }

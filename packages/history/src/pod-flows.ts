@@ -48,13 +48,13 @@ export function flowText(flow: PodFlow, formatBytes: (bytes: number) => string):
     stalled,
     stalledMs,
     sentBytesPerSecond: sent,
-    receivedBytesPerSecond: received,
+    receivedBytesPerSecond: receivedRate,
     retransmits,
   } = flow;
   const countText = `${connections} connection${connections === 1 ? '' : 's'}`;
   if (stalled > 0) return `${stalled} of ${countText} without a response for ${Math.round(stalledMs / 1_000)} s`;
   const traffic =
-    sent + received === 0 ? 'idle' : `${formatBytes(sent)}/s sent, ${formatBytes(received)}/s received`;
+    sent + receivedRate === 0 ? 'idle' : `${formatBytes(sent)}/s sent, ${formatBytes(receivedRate)}/s received`;
   return `${countText}, ${traffic}${retransmits === 0 ? '' : `, ${retransmits} retransmitted`}`;
 }
 

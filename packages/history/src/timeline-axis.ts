@@ -33,14 +33,14 @@ export function axisMarkup(incident: Incident, rows: readonly TimelineRow[], lin
       waitBars(settingRows, scale, links),
     );
   });
-  const rowOf = new Map(
+  const rowNumberByStep = new Map(
     rows.flatMap((row) => [row.step, ...row.folded].map((step) => [step, row.step.number])),
   );
   const renderStepMark = (step: IncidentStep) =>
     element('a', {
       class: classNames('story-mark', { 'is-main': step.isMain, 'is-failure': isFailure(step) }),
       style: `left:${percent(scale.positionOf(step.timeMs))}`,
-      href: links.step(rowOf.get(step) ?? step.number),
+      href: links.step(rowNumberByStep.get(step) ?? step.number),
       title: `${offsetText(step.timeMs - incident.startMs)} ${step.instance} ${step.text}`,
       tabindex: -1,
     });
@@ -268,7 +268,7 @@ function renderBackground(incident: Incident, scale: TimeScale): Markup {
         ? rangeStyle(scale.positionOf(startMs), Math.max(scale.positionOf(startMs), recoveryPosition))
         : intervalStyle({ fromMs: startMs, toMs: repairedMs }, scale),
   };
-  const recovery = { class: classNames('story-flag', { 'is-late': recoveryPosition > 0.5 }), style: `left:${percent(recoveryPosition)}` };
+  const recoveryAttributes = { class: classNames('story-flag', { 'is-late': recoveryPosition > 0.5 }), style: `left:${percent(recoveryPosition)}` };
   return element(
     'div',
     { class: 'story-scale' },
@@ -285,6 +285,6 @@ function renderBackground(incident: Incident, scale: TimeScale): Markup {
     ),
     recoveredMs === undefined
       ? undefined
-      : element('div', recovery, element('span', {}, recoveryLabel(incident))),
+      : element('div', recoveryAttributes, element('span', {}, recoveryLabel(incident))),
   );
 }

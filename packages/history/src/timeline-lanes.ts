@@ -25,7 +25,7 @@ export interface LaneRow {
   readonly x: number;
   readonly arrivingStrokes: readonly Stroke[];
   /** Lines from earlier rows to later ones. */
-  readonly passing: readonly Stroke[];
+  readonly passingStrokes: readonly Stroke[];
   readonly leavingStroke: Stroke | undefined;
 }
 
@@ -73,7 +73,7 @@ export function layOutLanes(steps: readonly IncidentStep[]): Lanes {
           .filter((effect) => effect.row === row)
           .map(({ isMain, inferred }) => ({ x, isMain, inferred })),
       ),
-      passing: uniqueStrokes(openTracks.filter(({ toRow }) => toRow > row).map((track) => strokeBelow(track, row))),
+      passingStrokes: uniqueStrokes(openTracks.filter(({ toRow }) => toRow > row).map((track) => strokeBelow(track, row))),
       leavingStroke: rowTrack === undefined ? undefined : strokeBelow(rowTrack, row),
     };
   });

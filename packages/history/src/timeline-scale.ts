@@ -59,9 +59,9 @@ export function timeScale(incident: Incident, waits: readonly Wait[]): TimeScale
   const positionOf = (timeMs: number) => Math.min(1, Math.max(0, toAxisMs(timeMs) / totalMs));
   const tickIntervalMs = roundInterval(totalMs / 9);
   const linearMs = (cutPauses[0]?.fromMs ?? times.at(-1) ?? startMs) - startMs;
-  const regular = Array.from({ length: Math.floor(linearMs / tickIntervalMs) + 1 }, (_, index) => index * tickIntervalMs);
+  const regularTickOffsets = Array.from({ length: Math.floor(linearMs / tickIntervalMs) + 1 }, (_, index) => index * tickIntervalMs);
   const ticks: { at: number; text: string }[] = [];
-  for (const ms of [...regular, ...cutPauses.map(({ toMs }) => toMs - startMs)]) {
+  for (const ms of [...regularTickOffsets, ...cutPauses.map(({ toMs }) => toMs - startMs)]) {
     const tick = { at: positionOf(startMs + ms), text: ms === 0 ? '0' : spanText(ms).replace(/\.0| 0 \w+$/, '') };
     if (tick.at - (ticks.at(-1)?.at ?? -1) >= tickDistanceMin) ticks.push(tick);
   }

@@ -40,16 +40,16 @@ export function sequenceMarkup(
   links: TimelineLinks,
 ): Markup {
   const { laneWidth, lanes, rows: laneRows } = layOutLanes(rows.map(({ step }) => step));
-  const recovered = recoveryRow(rows, incident);
+  const lastRowBeforeRecovery = recoveryRow(rows, incident);
   const items = rows.flatMap((row, index) => {
     const laneRow = laneRows[index];
     if (laneRow === undefined) return [];
-    const strokesBelow = laneRow.leavingStroke === undefined ? laneRow.passing : [...laneRow.passing, laneRow.leavingStroke];
+    const strokesBelow = laneRow.leavingStroke === undefined ? laneRow.passingStrokes : [...laneRow.passingStrokes, laneRow.leavingStroke];
     const pauseMs = (rows[index + 1]?.step.timeMs ?? 0) - row.step.timeMs;
-    const recovery = `${recoveryLabel(incident)} after ${recoveryText(incident)}`;
+    const recoveryCaption = `${recoveryLabel(incident)} after ${recoveryText(incident)}`;
     return [
       stepItem(incident, row, laneRow, links),
-      row === recovered ? renderDivider('story-recovery', recovery, strokesBelow) : undefined,
+      row === lastRowBeforeRecovery ? renderDivider('story-recovery', recoveryCaption, strokesBelow) : undefined,
       pauseMs >= pauseDividerMinMs ? renderDivider('story-pause', `${spanText(pauseMs)} later`, strokesBelow) : undefined,
     ];
   });
@@ -160,13 +160,13 @@ function svgCell(...shapes: readonly Markup[]): Markup {
   return element('div', { class: 'story-drawing' }, element('svg', { 'aria-hidden': 'true' }, ...shapes));
 }
 
-function stepShapes(step: IncidentStep, { x, arrivingStrokes, passing, leavingStroke }: LaneRow): Markup[] {
+function stepShapes(step: IncidentStep, { x, arrivingStrokes, passingStrokes, leavingStroke }: LaneRow): Markup[] {
   const radius = step.isMain ? 5.5 : 4;
   const dotAttributes = { class: classNames('story-dot', { 'is-inferred': step.inferred }), cx: x, cy: dotY, r: radius };
   const renderLayer = (isMain: boolean) => {
     const strokesInLayer = (strokes: readonly Stroke[]) => strokes.filter((stroke) => stroke.isMain === isMain);
     return [
-      ...strokesInLayer(passing).map((stroke) => vertical(stroke, 0)),
+      ...strokesInLayer(passingStrokes).map((stroke) => vertical(stroke, 0)),
       ...strokesInLayer(leavingStroke === undefined ? [] : [leavingStroke]).flatMap((stroke) => arrowStart(stroke, x)),
       ...strokesInLayer(arrivingStrokes).flatMap((stroke) => arrowEnd(stroke, x, radius + 1)),
     ];
@@ -190,17 +190,17 @@ function arrowStart(stroke: Stroke, dotX: number): Markup[] {
 }
 
 /** Draws the end of an arrow, from the top of the row to the rim of the dot. */
-function arrowEnd(stroke: Stroke, dotX: number, rim: number): Markup[] {
+function arrowEnd(stroke: Stroke, dotX: number, rimRadius: number): Markup[] {
   const shapes = (line: string, head: string) => [
     element('path', { class: strokeClass(stroke), d: line }),
     element('path', { class: classNames('story-head', { 'is-main': stroke.isMain }), d: head }),
   ];
-  if (Math.abs(dotX - stroke.x) < rim + 2 * cornerRadius - 4) {
-    const tipY = dotY - rim;
+  if (Math.abs(dotX - stroke.x) < rimRadius + 2 * cornerRadius - 4) {
+    const tipY = dotY - rimRadius;
     return shapes(`M${stroke.x} 0L${dotX} ${tipY - 5}`, `M${dotX} ${tipY}l-3.5 -6h7Z`);
   }
   const direction = Math.sign(dotX - stroke.x);
-  const tipX = dotX - direction * rim;
+  const tipX = dotX - direction * rimRadius;
   return shapes(
     `M${stroke.x} 0V${dotY - cornerRadius}q0 ${cornerRadius} ${direction * cornerRadius} ${cornerRadius}H${tipX - direction * 5}`,
     `M${tipX} ${dotY}l${-direction * 7} -3.5v7Z`,

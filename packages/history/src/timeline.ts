@@ -12,7 +12,7 @@ const groupGapMs = 30_000;
 /** Logs and metric charts are shown for this long before and after an incident. */
 const marginMs = 5_000;
 /** A pod's log is shown from this long before a failure, because its last lines may be old. */
-export const podLogMs = 600_000;
+export const podLogLookbackMs = 600_000;
 
 export interface Wait extends StepWait {
   /** The time of the step's latest cause. */

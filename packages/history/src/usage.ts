@@ -149,7 +149,7 @@ export interface Measurement {
 }
 
 /** Four digits are more than a chart shows, and keep the records small. */
-export function rounded(value: number): number {
+export function roundToFourDigits(value: number): number {
   return Number(value.toPrecision(4));
 }
 
@@ -161,17 +161,17 @@ export function sampleOf(
   }: { readonly scope: UsageScope; readonly timeMs: number; readonly node?: string },
   measurements: readonly Measurement[],
 ): UsageSample {
-  const present = metricNames.filter((name) => measurements.some(({ values }) => values[name] !== undefined));
-  const toCell = (value: number | undefined) => (value === undefined ? null : rounded(value));
+  const presentMetrics = metricNames.filter((name) => measurements.some(({ values }) => values[name] !== undefined));
+  const toCell = (value: number | undefined) => (value === undefined ? null : roundToFourDigits(value));
   const rows = measurements.map(
     ({ name, namespace = '', workload = '', values }): SampleRow => [
       name,
       namespace,
       workload,
-      ...present.map((column) => toCell(values[column])),
+      ...presentMetrics.map((column) => toCell(values[column])),
     ],
   );
-  return { scope, timeMs, node, figures: present, rows };
+  return { scope, timeMs, node, figures: presentMetrics, rows };
 }
 
 export interface SampleClock {

@@ -73,7 +73,7 @@ t.test('an arrow runs from its cause to its effect, and bypasses the steps in be
       const x = rows[cause.step - 1]?.leavingStroke?.x;
       t.match(rows[index]?.arrivingStrokes, [{ x, inferred: cause.inferred }]);
       t.ok(
-        rows.slice(cause.step, index).every((row) => row.x !== x && row.passing.some((line) => line.x === x)),
+        rows.slice(cause.step, index).every((row) => row.x !== x && row.passingStrokes.some((line) => line.x === x)),
       );
     }
 });

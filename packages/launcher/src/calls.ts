@@ -107,13 +107,13 @@ export function detachMounts(plan: Plan): void {
  */
 export function pivotRoot(plan: Plan): void {
   const detachFlag = 2;
-  const pivoted = plan.tryCall('pivot_root', '.', '.');
+  const pivotResult = plan.tryCall('pivot_root', '.', '.');
   const coverOldRoot = () => {
     plan.call('move the root', 'mount', '.', '/', 0, MS.MOVE);
     plan.call('chroot', 'chroot', '.');
   };
-  plan.whenEqual(pivoted, -errno.PERM, coverOldRoot, () => {
-    plan.check('pivot_root', pivoted);
+  plan.whenEqual(pivotResult, -errno.PERM, coverOldRoot, () => {
+    plan.check('pivot_root', pivotResult);
     plan.call('unmount the old root', 'umount2', '.', detachFlag);
   });
   plan.call('chdir /', 'chdir', '/');
@@ -126,14 +126,14 @@ export function pivotRoot(plan: Plan): void {
 export function recordProcess(plan: Plan, pid: Variable, path: string): void {
   const bytesMax = 2_048;
   const buffer = plan.allocate(new Uint8Array(bytesMax));
-  const proc = open(plan, '/proc', O.PATH);
-  const processFd = plan.call('find the process', 'openat', proc, plan.formatDecimal(pid).text, O.PATH | O.CLOEXEC);
+  const procFd = open(plan, '/proc', O.PATH);
+  const processFd = plan.call('find the process', 'openat', procFd, plan.formatDecimal(pid).text, O.PATH | O.CLOEXEC);
   const stat = plan.call('find the process', 'openat', processFd, 'stat', O.CLOEXEC);
   const bootIdFd = open(plan, '/proc/sys/kernel/random/boot_id', O.RDONLY);
   const recordFd = open(plan, path, O.WRONLY | O.CREAT | O.TRUNC);
   for (const source of [stat, bootIdFd])
     plan.call(`write ${path}`, 'write', recordFd, buffer, plan.call('read', 'read', source, buffer, bytesMax));
-  for (const descriptor of [proc, processFd, stat, bootIdFd, recordFd]) plan.tryCall('close', descriptor);
+  for (const descriptor of [procFd, processFd, stat, bootIdFd, recordFd]) plan.tryCall('close', descriptor);
 }
 
 /**

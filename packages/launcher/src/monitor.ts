@@ -60,7 +60,7 @@ export function monitorPlan(options: MonitorOptions): Uint8Array {
   plan.call('become a subreaper', 'prctl', PR.SET_CHILD_SUBREAPER, 1);
   const awaitedSignals = plan.allocateWords(signalSet(SIG.CHLD, SIG.TERM));
   plan.tryCall('rt_sigprocmask', setSignalMask, awaitedSignals, 0, 8);
-  const runtime = fork(plan, () => {
+  const runtimePid = fork(plan, () => {
     // Starts a new session, so that `kill 0` cannot reach the monitor. Not every runtime does this itself.
     plan.call('setsid', 'setsid');
     killOnParentExit(plan);
@@ -70,7 +70,7 @@ export function monitorPlan(options: MonitorOptions): Uint8Array {
     plan.call(`exec ${program}`, 'execve', program, plan.allocateWords(...command, 0), plan.allocateWords(...options.env, 0));
   });
   const status = plan.variable();
-  plan.call('wait for the runtime', 'wait4', runtime, status.address);
+  plan.call('wait for the runtime', 'wait4', runtimePid, status.address);
   plan.when(plan.compute('and', status, 0x7f), 'nonzero', () =>
     plan.fail('the runtime was killed; is the memory limit too low?'),
   );

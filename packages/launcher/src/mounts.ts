@@ -85,9 +85,9 @@ export function enterRootfs(plan: Plan, spec: Spec, setFileOwner: () => void): v
       plan.tryCall('symlinkat', target, AT.FDCWD, path);
     if (terminal) createPath(plan, '/dev/console', 'file');
   }
-  const procs = spec.mounts.filter(({ type }) => type === 'proc');
-  for (const path of [cwd, ...procs.map(({ destination }) => destination)]) createPath(plan, path, 'folder');
-  for (const entry of procs) mount(plan, entry, entry.source);
+  const procMounts = spec.mounts.filter(({ type }) => type === 'proc');
+  for (const path of [cwd, ...procMounts.map(({ destination }) => destination)]) createPath(plan, path, 'folder');
+  for (const entry of procMounts) mount(plan, entry, entry.source);
   for (const path of linux.readonlyPaths) makeReadOnly(plan, path);
   for (const path of linux.maskedPaths) maskPath(plan, path, descriptorOf('/dev/null'));
 

@@ -22,7 +22,7 @@ const errnoNotPermitted = 1;
 const errnoNoSuchCall = 38;
 
 /** SECCOMP_RET_* of the kernel's `linux/seccomp.h`. */
-const results: Readonly<Record<string, number>> = {
+const actionResults: Readonly<Record<string, number>> = {
   SCMP_ACT_KILL: 0,
   SCMP_ACT_KILL_THREAD: 0,
   SCMP_ACT_KILL_PROCESS: 0x80000000,
@@ -34,12 +34,12 @@ const results: Readonly<Record<string, number>> = {
 };
 
 function resultOf(action: string, errno = errnoNotPermitted): number {
-  const result = results[action];
+  const result = actionResults[action];
   if (result === undefined) throw new UnsupportedFeatureError(`the seccomp action ${action}`);
   return action === 'SCMP_ACT_ERRNO' || action === 'SCMP_ACT_TRACE' ? result + (errno & 0xffff) : result;
 }
 
-const returnWith = (result: number): Instruction[] => [[opcodes.return, 0, 0, result]];
+const emitReturn = (result: number): Instruction[] => [[opcodes.return, 0, 0, result]];
 
 /**
  * Emits the comparison of a 64-bit argument, which BPF loads as two 32-bit halves. On a match, execution
@@ -120,7 +120,7 @@ function emitComparison({ index, op, value, valueTwo = 0 }: ArgumentRule, skippe
 
 /** Emits instructions that return `result` if all arguments match, and fall through otherwise. */
 function emitConditional(args: readonly ArgumentRule[], result: number): Instruction[] {
-  let program = returnWith(result);
+  let program = emitReturn(result);
   for (const argument of [...args].reverse()) program = [...emitComparison(argument, program.length), ...program];
   return program;
 }
@@ -143,7 +143,7 @@ function compileSyscall(rules: readonly SyscallRule[], defaultResult: number): I
         ? []
         : splitAlternatives(args).flatMap((comparisons) => emitConditional(comparisons, resultOf(action, errnoRet))),
     ),
-    ...returnWith(
+    ...emitReturn(
       unconditional === undefined ? defaultResult : resultOf(unconditional.action, unconditional.errnoRet),
     ),
   ];
@@ -184,8 +184,8 @@ function compileArchitecture({ syscalls }: SyscallTable, profile: SeccompProfile
     addRange(number, compileSyscall(rules.get(number) ?? [], defaultResult));
   // Programs probe for newer calls. They fall back on ENOSYS, but treat EPERM as a failure.
   const deniesByDefault = profile.defaultAction !== 'SCMP_ACT_ALLOW' && profile.defaultAction !== 'SCMP_ACT_LOG';
-  addRange(lastNumber + 1, returnWith(deniesByDefault ? resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall) : defaultResult));
-  addRange(x32Bit, returnWith(resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall)));
+  addRange(lastNumber + 1, emitReturn(deniesByDefault ? resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall) : defaultResult));
+  addRange(x32Bit, emitReturn(resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall)));
   return [[opcodes.load, 0, 0, offsets.number], ...emitBinarySearch(ranges)];
 }
 
@@ -203,7 +203,7 @@ export function compileProfile(profile: SeccompProfile, tables: readonly Syscall
     const instructions = compileArchitecture(architecture, profile);
     program.push([opcodes.equal, 1, 0, architecture.auditArch], [opcodes.jump, 0, 0, instructions.length], ...instructions);
   }
-  program.push(...returnWith(resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall)));
+  program.push(...emitReturn(resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall)));
   if (program.length > instructionsMax)
     throw new InvalidBundleError(`the seccomp profile is too long: ${program.length} instructions of BPF`);
   const bytes = new DataView(new ArrayBuffer(8 * program.length));

@@ -3,7 +3,7 @@
 import type { Architecture } from './executable.js';
 
 /** The newest system calls, which have the same numbers on all architectures. */
-const recent = `cachestat fchmodat2 map_shadow_stack futex_wake futex_wait futex_requeue statmount listmount
+const commonRecentSyscalls = `cachestat fchmodat2 map_shadow_stack futex_wake futex_wait futex_requeue statmount listmount
 lsm_get_self_attr lsm_set_self_attr lsm_list_modules mseal setxattrat getxattrat listxattrat removexattrat`;
 
 /**
@@ -47,7 +47,7 @@ copy_file_range preadv2 pwritev2 pkey_mprotect pkey_alloc pkey_free statx io_pge
 pidfd_send_signal io_uring_setup io_uring_enter io_uring_register open_tree move_mount fsopen fsconfig
 fsmount fspick pidfd_open clone3 close_range openat2 pidfd_getfd faccessat2 process_madvise epoll_pwait2
 mount_setattr quotactl_fd landlock_create_ruleset landlock_add_rule landlock_restrict_self memfd_secret
-process_mrelease futex_waitv set_mempolicy_home_node ${recent}`;
+process_mrelease futex_waitv set_mempolicy_home_node ${commonRecentSyscalls}`;
 
 const x86 = `
 restart_syscall exit fork read write open close waitpid creat link unlink execve chdir time mknod chmod
@@ -94,7 +94,7 @@ mq_timedsend_time64 mq_timedreceive_time64 semtimedop_time64 rt_sigtimedwait_tim
 sched_rr_get_interval_time64 pidfd_send_signal io_uring_setup io_uring_enter io_uring_register open_tree
 move_mount fsopen fsconfig fsmount fspick pidfd_open clone3 close_range openat2 pidfd_getfd faccessat2
 process_madvise epoll_pwait2 mount_setattr quotactl_fd landlock_create_ruleset landlock_add_rule
-landlock_restrict_self memfd_secret process_mrelease futex_waitv set_mempolicy_home_node ${recent}`;
+landlock_restrict_self memfd_secret process_mrelease futex_waitv set_mempolicy_home_node ${commonRecentSyscalls}`;
 
 const arm64Syscalls = `
 io_setup io_destroy io_submit io_cancel io_getevents setxattr lsetxattr fsetxattr getxattr lgetxattr
@@ -129,9 +129,9 @@ io_pgetevents rseq kexec_file_load 424 pidfd_send_signal io_uring_setup io_uring
 open_tree move_mount fsopen fsconfig fsmount fspick pidfd_open clone3 close_range openat2 pidfd_getfd
 faccessat2 process_madvise epoll_pwait2 mount_setattr quotactl_fd landlock_create_ruleset
 landlock_add_rule landlock_restrict_self memfd_secret process_mrelease futex_waitv
-set_mempolicy_home_node ${recent}`;
+set_mempolicy_home_node ${commonRecentSyscalls}`;
 
-function parse(list: string): ReadonlyMap<string, number> {
+function parseSyscallList(list: string): ReadonlyMap<string, number> {
   const numberByName = new Map<string, number>();
   let nextNumber = 0;
   for (const word of list.trim().split(/\s+/)) {
@@ -152,9 +152,9 @@ export interface SyscallTable {
   readonly syscalls: ReadonlyMap<string, number>;
 }
 
-const x86_64 = { name: 'SCMP_ARCH_X86_64', auditArch: 0xc000003e, syscalls: parse(x64) };
-const i386 = { name: 'SCMP_ARCH_X86', auditArch: 0x40000003, syscalls: parse(x86) };
-const aarch64 = { name: 'SCMP_ARCH_AARCH64', auditArch: 0xc00000b7, syscalls: parse(arm64Syscalls) };
+const x86_64 = { name: 'SCMP_ARCH_X86_64', auditArch: 0xc000003e, syscalls: parseSyscallList(x64) };
+const i386 = { name: 'SCMP_ARCH_X86', auditArch: 0x40000003, syscalls: parseSyscallList(x86) };
+const aarch64 = { name: 'SCMP_ARCH_AARCH64', auditArch: 0xc00000b7, syscalls: parseSyscallList(arm64Syscalls) };
 
 /** The tables of each machine architecture: the native one first, then the one for 32-bit programs. */
 export const architectures: Readonly<Record<Architecture, readonly [SyscallTable, ...SyscallTable[]]>> = {

@@ -61,7 +61,7 @@ export function openTerminal(plan: Plan, socket: Variable, ownerUid: number): vo
  * changes and output. The returned function waits until the remaining output is drained.
  */
 export function relayTerminal(plan: Plan, listener: Variable): () => void {
-  const [setFlags, fifoMode, readable] = [4, 0o10600, 2 ** 32];
+  const [setFlags, fifoMode, pollInEvent] = [4, 0o10600, 2 ** 32];
   const message = descriptorMessage(plan);
   // Do not block: the runtime has exited, so it has either connected already or never will.
   plan.tryCall('fcntl', listener, setFlags, O.NONBLOCK);
@@ -110,12 +110,12 @@ export function relayTerminal(plan: Plan, listener: Variable): () => void {
   const outputPid = forkHelper(() => {
     plan.tryCall('close', exitPipe.writer);
     // Two `struct pollfd`: the descriptor, the wanted events from bit 32 on, and the results from bit 48 on.
-    const polled = plan.allocateWords(0, 0);
-    plan.set({ address: polled }, plan.compute('add', master, readable));
-    plan.set({ address: polled + 8 }, plan.compute('add', exitPipe.reader, readable));
+    const pollFds = plan.allocateWords(0, 0);
+    plan.set({ address: pollFds }, plan.compute('add', master, pollInEvent));
+    plan.set({ address: pollFds + 8 }, plan.compute('add', exitPipe.reader, pollInEvent));
     plan.loop((breakLoop) => {
-      plan.call('poll', 'ppoll', polled, 2);
-      plan.when(plan.compute('divide', { address: polled }, 2 ** 48), 'zero', breakLoop);
+      plan.call('poll', 'ppoll', pollFds, 2);
+      plan.when(plan.compute('divide', { address: pollFds }, 2 ** 48), 'zero', breakLoop);
       copy(master, 1, breakLoop);
     });
   });

@@ -38,7 +38,7 @@ export interface SelectingPolicy {
  * change.
  */
 export class PolicyIndex {
-  readonly #policies = new Map<string, CompiledPolicy[]>();
+  readonly #policiesByNamespace = new Map<string, CompiledPolicy[]>();
   readonly #namespaces: ReadonlyMap<string, Namespace>;
   readonly #podsByAddress = new Map<string, Pod>();
   readonly #facts = new WeakMap<Pod, PodFacts>();
@@ -61,8 +61,8 @@ export class PolicyIndex {
     const compiledPolicies = policies.map(compilePolicy);
     this.isolatesEgress = compiledPolicies.some(({ rules }) => rules.egress !== undefined);
     for (const policy of compiledPolicies) {
-      const namespacePolicies = this.#policies.get(policy.namespace);
-      if (namespacePolicies === undefined) this.#policies.set(policy.namespace, [policy]);
+      const namespacePolicies = this.#policiesByNamespace.get(policy.namespace);
+      if (namespacePolicies === undefined) this.#policiesByNamespace.set(policy.namespace, [policy]);
       else namespacePolicies.push(policy);
     }
     this.#namespaces = new Map(namespaces.map((namespace) => [namespace.metadata.name, namespace]));
@@ -104,7 +104,7 @@ export class PolicyIndex {
     const cached = this.#selecting[direction].get(pod);
     if (cached !== undefined) return cached;
     const { namespace, labels } = this.factsOf(pod);
-    const selectingPolicies = (this.#policies.get(namespace) ?? []).flatMap(({ key, selects, rules: rulesByDirection }) => {
+    const selectingPolicies = (this.#policiesByNamespace.get(namespace) ?? []).flatMap(({ key, selects, rules: rulesByDirection }) => {
       const rules = rulesByDirection[direction];
       return rules !== undefined && matchesAll(selects, labels) ? [{ key, rules }] : [];
     });

@@ -46,7 +46,7 @@ export const ingressServers = (slices: readonly EndpointSlice[]): ServerPod[] =>
  */
 export function ingressControllerAt(address: string): Pod {
   const ports = ['http', 'https'].map((name) => ({ name, protocol: 'TCP', policyPort: ingressComponent.port(name) }));
-  return podOf(ingressComponent, address, ports);
+  return makeServerPod(ingressComponent, address, ports);
 }
 
 function serversOf(component: ServerComponent, slices: readonly EndpointSlice[]): ServerPod[] {
@@ -67,12 +67,12 @@ function serversOf(component: ServerComponent, slices: readonly EndpointSlice[])
           ],
     );
     return servers.flatMap(({ addresses }) =>
-      addresses.map((address) => ({ pod: podOf(component, address, serverPorts), ports: serverPorts })),
+      addresses.map((address) => ({ pod: makeServerPod(component, address, serverPorts), ports: serverPorts })),
     );
   });
 }
 
-function podOf(
+function makeServerPod(
   { name, labels }: ServerComponent,
   address: string,
   ports: readonly { readonly name: string; readonly protocol: string; readonly policyPort: number }[],

@@ -1,7 +1,7 @@
 import type { EndpointSlice, NetworkPolicy, Pod } from '@kubelab/api';
 import t from 'tap';
 import { allowed, ingressControllerAt, PolicyIndex } from '../src/index.js';
-import { labelSelector, namespaces, pods, policy, query, selectNamespace, selectPod } from './world.js';
+import { labelSelector, namespaces, pods, makePolicy, verdictFor, selectNamespace, selectPod } from './world.js';
 
 /**
  * Connections with their expected verdicts. "x/b -> y/a:80" is a TCP connection from pod b in namespace x to
@@ -16,8 +16,8 @@ interface Case {
 }
 
 const allPods = { podSelector: {} };
-const denyIngress = policy({ ...allPods, policyTypes: ['Ingress'] }, { name: 'deny' });
-const denyEgress = policy({ ...allPods, policyTypes: ['Egress'] }, { name: 'deny-egress' });
+const denyIngress = makePolicy({ ...allPods, policyTypes: ['Ingress'] }, { name: 'deny' });
+const denyEgress = makePolicy({ ...allPods, policyTypes: ['Egress'] }, { name: 'deny-egress' });
 
 const cases: readonly Case[] = [
   {
@@ -33,13 +33,13 @@ const cases: readonly Case[] = [
   },
   {
     title: 'without policyTypes and egress rules, egress stays open',
-    policies: [policy({ ...allPods, ingress: [] })],
+    policies: [makePolicy({ ...allPods, ingress: [] })],
     denied: ['y/b -> x/b:80'],
     permitted: ['x/b -> y/b:80'],
   },
   {
     title: 'without policyTypes, egress rules isolate egress, and ingress as well',
-    policies: [policy({ podSelector: selectPod('b'), egress: [{ to: [{ podSelector: selectPod('c') }] }] })],
+    policies: [makePolicy({ podSelector: selectPod('b'), egress: [{ to: [{ podSelector: selectPod('c') }] }] })],
     denied: ['x/b -> x/a:80', 'y/b -> x/b:80'],
     permitted: ['x/b -> x/c:80'],
   },
@@ -51,24 +51,24 @@ const cases: readonly Case[] = [
   },
   {
     title: 'egress rules without Egress in policyTypes have no effect',
-    policies: [policy({ ...allPods, policyTypes: ['Ingress'], ingress: [{}], egress: [] })],
+    policies: [makePolicy({ ...allPods, policyTypes: ['Ingress'], ingress: [{}], egress: [] })],
     permitted: ['x/b -> y/b:80', 'y/b -> x/b:80'],
   },
   {
     title: 'an empty list of rules allows nothing',
-    policies: [policy({ ...allPods, ingress: [] })],
+    policies: [makePolicy({ ...allPods, ingress: [] })],
     denied: ['x/b -> x/c:80', '198.51.100.7 -> x/c:80'],
   },
   {
     title: 'one empty rule allows everything',
-    policies: [policy({ ...allPods, ingress: [{}] })],
+    policies: [makePolicy({ ...allPods, ingress: [{}] })],
     permitted: ['y/b -> x/c:80', '198.51.100.7 -> x/c:53/UDP'],
   },
   {
     title: 'a rule with a missing or empty `from` allows every source, even outside the cluster',
     policies: [
-      policy({ podSelector: selectPod('b'), ingress: [{ ports: [{ port: 80 }] }] }),
-      policy(
+      makePolicy({ podSelector: selectPod('b'), ingress: [{ ports: [{ port: 80 }] }] }),
+      makePolicy(
         { podSelector: selectPod('c'), ingress: [{ from: [], ports: [{ port: 80 }] }] },
         { name: 'second' },
       ),
@@ -79,7 +79,7 @@ const cases: readonly Case[] = [
   {
     title: 'one peer with two selectors: both must match',
     policies: [
-      policy({
+      makePolicy({
         ...allPods,
         ingress: [{ from: [{ namespaceSelector: selectNamespace('y'), podSelector: selectPod('b') }] }],
       }),
@@ -90,7 +90,7 @@ const cases: readonly Case[] = [
   {
     title: 'two peers with one selector each: one of them must match',
     policies: [
-      policy({
+      makePolicy({
         ...allPods,
         ingress: [{ from: [{ namespaceSelector: selectNamespace('y') }, { podSelector: selectPod('b') }] }],
       }),
@@ -100,20 +100,20 @@ const cases: readonly Case[] = [
   },
   {
     title: 'namespaceSelector {} matches all pods of all namespaces, but no external address',
-    policies: [policy({ ...allPods, ingress: [{ from: [{ namespaceSelector: {} }] }] })],
+    policies: [makePolicy({ ...allPods, ingress: [{ from: [{ namespaceSelector: {} }] }] })],
     permitted: ['x/b -> x/a:80', 'y/c -> x/a:80'],
     denied: ['198.51.100.7 -> x/a:80'],
   },
   {
     title: 'a podSelector alone matches pods in the namespace of the policy',
-    policies: [policy({ ...allPods, ingress: [{ from: [{ podSelector: {} }] }] })],
+    policies: [makePolicy({ ...allPods, ingress: [{ from: [{ podSelector: {} }] }] })],
     permitted: ['x/b -> x/a:80'],
     denied: ['y/b -> x/a:80'],
   },
   {
     title: 'NotIn also matches pods and namespaces without the label',
     policies: [
-      policy({
+      makePolicy({
         podSelector: { matchExpressions: [{ key: 'tier', operator: 'NotIn', values: ['db'] }] },
         ingress: [
           {
@@ -129,36 +129,36 @@ const cases: readonly Case[] = [
   },
   {
     title: 'a port without protocol is a TCP port',
-    policies: [policy({ ...allPods, ingress: [{ ports: [{ port: 53 }] }] })],
+    policies: [makePolicy({ ...allPods, ingress: [{ ports: [{ port: 53 }] }] })],
     permitted: ['y/b -> x/b:53'],
     denied: ['y/b -> x/b:53/UDP', 'y/b -> x/b:53/SCTP'],
   },
   {
     title: 'a protocol without port stands for all its ports',
-    policies: [policy({ ...allPods, ingress: [{ ports: [{ protocol: 'UDP' }] }] })],
+    policies: [makePolicy({ ...allPods, ingress: [{ ports: [{ protocol: 'UDP' }] }] })],
     permitted: ['y/b -> x/b:53/UDP', 'y/b -> x/b:9999/UDP'],
     denied: ['y/b -> x/b:53'],
   },
   {
     title: 'a named port is resolved for each target pod',
-    policies: [policy({ ...allPods, ingress: [{ ports: [{ port: 'http' }] }] })],
+    policies: [makePolicy({ ...allPods, ingress: [{ ports: [{ port: 'http' }] }] })],
     permitted: ['y/b -> x/b:80', 'y/b -> x/c:8080'],
     denied: ['y/b -> x/b:8080', 'y/b -> x/c:80'],
   },
   {
     title: 'a named port also works for egress, but not for external addresses',
-    policies: [policy({ ...allPods, policyTypes: ['Egress'], egress: [{ ports: [{ port: 'http' }] }] })],
+    policies: [makePolicy({ ...allPods, policyTypes: ['Egress'], egress: [{ ports: [{ port: 'http' }] }] })],
     permitted: ['x/b -> y/b:80', 'x/b -> y/c:8080'],
     denied: ['x/b -> y/c:80', 'x/b -> 198.51.100.7:80'],
   },
   {
     title: 'a named port with another protocol, or that no container has, opens nothing',
-    policies: [policy({ ...allPods, ingress: [{ ports: [{ port: 'dns' }, { port: 'absent' }] }] })],
+    policies: [makePolicy({ ...allPods, ingress: [{ ports: [{ port: 'dns' }, { port: 'absent' }] }] })],
     denied: ['y/b -> x/b:53', 'y/b -> x/b:53/UDP', 'y/b -> x/b:80'],
   },
   {
     title: 'a range of ports includes both ends',
-    policies: [policy({ ...allPods, ingress: [{ ports: [{ port: 80, endPort: 82 }] }] })],
+    policies: [makePolicy({ ...allPods, ingress: [{ ports: [{ port: 80, endPort: 82 }] }] })],
     permitted: ['y/b -> x/b:80', 'y/b -> x/b:81', 'y/b -> x/b:82'],
     denied: ['y/b -> x/b:79', 'y/b -> x/b:83'],
   },
@@ -166,7 +166,7 @@ const cases: readonly Case[] = [
     title: 'policies add up, in any order',
     policies: [
       denyIngress,
-      policy({ podSelector: selectPod('b'), ingress: [{ from: [{ podSelector: {} }] }] }),
+      makePolicy({ podSelector: selectPod('b'), ingress: [{ from: [{ podSelector: {} }] }] }),
     ],
     permitted: ['x/a -> x/b:80'],
     denied: ['x/a -> x/c:80', 'y/a -> x/b:80'],
@@ -174,8 +174,8 @@ const cases: readonly Case[] = [
   {
     title: 'both sides must allow a connection',
     policies: [
-      policy({ ...allPods, policyTypes: ['Egress'], egress: [{}] }),
-      policy({ ...allPods, ingress: [] }, { namespace: 'y' }),
+      makePolicy({ ...allPods, policyTypes: ['Egress'], egress: [{}] }),
+      makePolicy({ ...allPods, ingress: [] }, { namespace: 'y' }),
     ],
     permitted: ['x/b -> z/b:80'],
     denied: ['x/b -> y/b:80'],
@@ -183,11 +183,11 @@ const cases: readonly Case[] = [
   {
     title: '`except` applies only to its own ipBlock: another entry may allow the address',
     policies: [
-      policy({
+      makePolicy({
         podSelector: selectPod('b'),
         ingress: [{ from: [{ ipBlock: { cidr: '198.51.100.0/24', except: ['198.51.100.7/32'] } }] }],
       }),
-      policy(
+      makePolicy(
         {
           podSelector: selectPod('c'),
           ingress: [
@@ -208,8 +208,8 @@ const cases: readonly Case[] = [
   {
     title: 'an ipBlock that contains pod addresses matches those pods too',
     policies: [
-      policy({ ...allPods, ingress: [{ from: [{ ipBlock: { cidr: '10.244.0.0/16' } }] }] }),
-      policy({ ...allPods, ingress: [{ from: [{ ipBlock: { cidr: '::/0' } }] }] }, { namespace: 'y' }),
+      makePolicy({ ...allPods, ingress: [{ from: [{ ipBlock: { cidr: '10.244.0.0/16' } }] }] }),
+      makePolicy({ ...allPods, ingress: [{ from: [{ ipBlock: { cidr: '::/0' } }] }] }, { namespace: 'y' }),
     ],
     permitted: ['y/b -> x/b:80'],
     denied: ['198.51.100.7 -> x/b:80', 'x/b -> y/b:80'],
@@ -231,34 +231,34 @@ t.test('connections that policies allow and refuse', async (t) => {
   for (const { title, policies, permitted = [], denied = [] } of cases)
     t.test(title, async (t) => {
       for (const orderedPolicies of [policies, [...policies].reverse()]) {
-        for (const connection of permitted) t.equal(query(orderedPolicies, connection).allowed, true, connection);
-        for (const connection of denied) t.equal(query(orderedPolicies, connection).allowed, false, connection);
+        for (const connection of permitted) t.equal(verdictFor(orderedPolicies, connection).allowed, true, connection);
+        for (const connection of denied) t.equal(verdictFor(orderedPolicies, connection).allowed, false, connection);
       }
     });
 });
 
 t.test('changing the labels of a pod or namespace changes the verdict', async (t) => {
-  const rules = [
-    policy({
+  const labelPolicies = [
+    makePolicy({
       podSelector: selectPod('b'),
       ingress: [{ from: [{ namespaceSelector: selectNamespace('y'), podSelector: selectPod('c') }] }],
     }),
   ];
-  const relabelled = (key: string, pod: string): readonly Pod[] =>
+  const withPodLabel = (key: string, pod: string): readonly Pod[] =>
     pods.map((candidate) =>
       `${candidate.metadata.namespace}/${candidate.metadata.name}` === key
         ? { ...candidate, metadata: { ...candidate.metadata, labels: { pod } } }
         : candidate,
     );
-  const isAllowed = (objects: Parameters<typeof query>[2], connection: string) =>
-    query(rules, connection, objects).allowed;
+  const isAllowed = (objects: Parameters<typeof verdictFor>[2], connection: string) =>
+    verdictFor(labelPolicies, connection, objects).allowed;
   t.equal(isAllowed({ pods, namespaces }, 'y/c -> x/b:80'), true);
-  const renamed = namespaces.map((namespace) => ({
+  const relabelledNamespaces = namespaces.map((namespace) => ({
     ...namespace,
     metadata: { ...namespace.metadata, labels: { ns: 'other' } },
   }));
-  t.equal(isAllowed({ pods, namespaces: renamed }, 'y/c -> x/b:80'), false, 'the namespace of the source');
-  const [source, withTargetRelabelled] = [relabelled('y/b', 'c'), relabelled('x/b', 'a')];
+  t.equal(isAllowed({ pods, namespaces: relabelledNamespaces }, 'y/c -> x/b:80'), false, 'the namespace of the source');
+  const [source, withTargetRelabelled] = [withPodLabel('y/b', 'c'), withPodLabel('x/b', 'a')];
   const withPods = (changedPods: readonly Pod[]) => ({ pods: changedPods, namespaces });
   t.equal(isAllowed(withPods(source), 'y/b -> x/b:80'), true, 'the source');
   t.equal(isAllowed(withPods(withTargetRelabelled), 'y/a -> x/b:80'), true, 'the target');
@@ -273,24 +273,24 @@ t.test('pods with hostNetwork count as their node', async (t) => {
     status: { podIP: '192.0.2.2', hostIP: '192.0.2.2' },
   };
   const objects = { pods: [...pods, hostNetworkPod], namespaces };
-  const allowFromB = policy({ ...allPods, ingress: [{ from: [{ podSelector: selectPod('b') }] }] });
-  t.equal(query([allowFromB], 'x/host -> x/a:80', objects).allowed, false, 'selectors ignore the hostNetwork pod');
-  t.equal(query([allowFromB], 'x/host -> x/b:80', objects).allowed, true, 'x/host is on the node of x/b');
-  t.strictSame(query([denyIngress], 'y/a -> x/host:80', objects).ingress, { allowed: true, reason: 'notPod' });
+  const allowFromB = makePolicy({ ...allPods, ingress: [{ from: [{ podSelector: selectPod('b') }] }] });
+  t.equal(verdictFor([allowFromB], 'x/host -> x/a:80', objects).allowed, false, 'selectors ignore the hostNetwork pod');
+  t.equal(verdictFor([allowFromB], 'x/host -> x/b:80', objects).allowed, true, 'x/host is on the node of x/b');
+  t.strictSame(verdictFor([denyIngress], 'y/a -> x/host:80', objects).ingress, { allowed: true, reason: 'notPod' });
 });
 
 t.test('the verdict names the policy and the rule', async (t) => {
-  const some = policy(
+  const some = makePolicy(
     { podSelector: selectPod('b'), ingress: [{ ports: [{ port: 81 }] }, {}] },
     { name: 'some' },
   );
-  t.strictSame(query([denyIngress, some], 'y/a -> x/b:80'), {
+  t.strictSame(verdictFor([denyIngress, some], 'y/a -> x/b:80'), {
     allowed: true,
     always: undefined,
     egress: { allowed: true, reason: 'notIsolated' },
     ingress: { allowed: true, reason: 'rule', policy: 'x/some', rule: 1 },
   });
-  t.strictSame(query([denyIngress, denyEgress], 'x/a -> x/b:80'), {
+  t.strictSame(verdictFor([denyIngress, denyEgress], 'x/a -> x/b:80'), {
     allowed: false,
     always: undefined,
     egress: { allowed: false, reason: 'noRule', policies: ['x/deny-egress'] },
@@ -301,8 +301,8 @@ t.test('the verdict names the policy and the rule', async (t) => {
 t.test('policies select the ingress controller as a client and as a target', async (t) => {
   const labels = { 'app.kubernetes.io/name': 'kubelab-ingress' };
   const peers = [{ namespaceSelector: {}, podSelector: labelSelector(labels) }];
-  const fromIngress = policy({ ...allPods, ingress: [{ from: peers }] });
-  const toIngress = policy({
+  const fromIngress = makePolicy({ ...allPods, ingress: [{ from: peers }] });
+  const toIngress = makePolicy({
     ...allPods,
     policyTypes: ['Egress'],
     egress: [{ to: peers, ports: [{ port: 443 }] }],
@@ -355,7 +355,7 @@ t.test(
       endpoints: [{ addresses: [name === 'kube-dns' ? '127.32.0.230' : '127.32.0.240'] }],
       ports: [{ name: 'dns', port: 10053, protocol: 'UDP' }],
     });
-    const allowDns = policy({
+    const allowDns = makePolicy({
       ...allPods,
       policyTypes: ['Egress'],
       egress: [

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { allowed, PolicyIndex } from '../src/index.js';
-import { labelSelector, policy, selectNamespace, selectPod } from './world.js';
+import { labelSelector, makePolicy, selectNamespace, selectPod } from './world.js';
 
 t.test('evaluating all pairs of 1,000 pods against 200 policies takes under 15 s of CPU time', async (t) => {
   const spaces = Array.from({ length: 20 }, (_, i) => `n${i}`);
@@ -17,7 +17,7 @@ t.test('evaluating all pairs of 1,000 pods against 200 policies takes under 15 s
     status: { podIP: `10.244.${i >> 8}.${i & 255}`, hostIP: '192.0.2.1' },
   }));
   const policies = Array.from({ length: 200 }, (_, i) =>
-    policy(
+    makePolicy(
       {
         podSelector: selectPod(`${i % 7}`),
         ingress: [

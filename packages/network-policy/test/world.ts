@@ -48,7 +48,7 @@ export const pods: readonly Pod[] = namespaceNames.flatMap((namespace, namespace
 );
 
 /** The policy is in namespace x by default. */
-export function policy(spec: NetworkPolicySpec, { name = 'policy', namespace = 'x' } = {}): NetworkPolicy {
+export function makePolicy(spec: NetworkPolicySpec, { name = 'policy', namespace = 'x' } = {}): NetworkPolicy {
   return { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name, namespace }, spec };
 }
 
@@ -60,20 +60,20 @@ export const selectNamespace = (name: string) => labelSelector({ ns: name });
  * Evaluates a connection whose sides are given as NAMESPACE/POD or as an address, such as `x/a -> y/b:80`,
  * `x/a -> y/b:53/UDP` or `198.51.100.7 -> x/a:80`.
  */
-export function query(
+export function verdictFor(
   policies: readonly NetworkPolicy[],
   text: string,
   objects: Omit<PolicyInputs, 'policies'> = { pods, namespaces },
 ): Verdict {
   const [, from = '', to = '', port = '', protocol = 'TCP'] =
     /^(\S+) -> ([^:]+):(\d+)(?:\/(\w+))?$/.exec(text) ?? [];
-  const party = (name: string): Party => {
+  const parseParty = (name: string): Party => {
     if (!name.includes('/')) return { address: name };
     const pod = objects.pods.find(({ metadata }) => `${metadata.namespace}/${metadata.name}` === name);
     if (pod === undefined) throw new Error(`no pod ${name}`);
     return { pod };
   };
   const index = new PolicyIndex({ ...objects, policies });
-  const connection = { from: party(from), to: party(to), port: Number(port) };
+  const connection = { from: parseParty(from), to: parseParty(to), port: Number(port) };
   return allowed(index, { ...connection, protocol: protocol as Protocol });
 }

@@ -7,7 +7,7 @@ import {
   encodeHost,
   encodeName,
   leafExtensions,
-  type Party,
+  type NameAndKey,
   signCertificate,
   subjectOf,
 } from './certificate.js';
@@ -50,7 +50,7 @@ export async function createAuthority(commonName: string, options: IssueOptions)
 /**
  * Caches each CA's parsed certificate and key, because parsing them takes longer than issuing a certificate.
  */
-const signers = new WeakMap<CertificateKeyPair, { readonly issuer: Party; readonly key: KeyObject }>();
+const signers = new WeakMap<CertificateKeyPair, { readonly issuer: NameAndKey; readonly key: KeyObject }>();
 
 function signerOf(authority: CertificateKeyPair) {
   const signer = signers.get(authority) ?? {
@@ -87,10 +87,10 @@ export function isCertificateUsable(
   pair: CertificateKeyPair,
   expectedSubject: CertificateSubject & { readonly untilMs: number },
 ): boolean {
-  const parsed = parsePair(pair);
+  const parsedPair = parsePair(pair);
   const issuer = parsePair(authority);
-  if (parsed === undefined || issuer === undefined) return false;
-  const { certificate } = parsed;
+  if (parsedPair === undefined || issuer === undefined) return false;
+  const { certificate } = parsedPair;
   if (Date.parse(certificate.validTo) < expectedSubject.untilMs) return false;
   const altNames = certificate.subjectAltName?.split(', ') ?? [];
   const hosts = altNames.flatMap((name) => /^(?:DNS|IP Address):(.*)/.exec(name)?.[1] ?? []);
@@ -111,10 +111,10 @@ export function isCertificateUsable(
  * issue certificates until `untilMs`.
  */
 export function authorityProblem(authority: CertificateKeyPair, untilMs: number): string | undefined {
-  const parsed = parsePair(authority);
-  if (parsed === undefined) return 'its certificate and key cannot be read or do not belong together';
-  if (!parsed.certificate.ca) return 'its certificate is not one of an authority';
-  const { validTo } = parsed.certificate;
+  const parsedPair = parsePair(authority);
+  if (parsedPair === undefined) return 'its certificate and key cannot be read or do not belong together';
+  if (!parsedPair.certificate.ca) return 'its certificate is not one of an authority';
+  const { validTo } = parsedPair.certificate;
   return Date.parse(validTo) < untilMs ? `it expires on ${validTo}` : undefined;
 }
 

@@ -30,14 +30,14 @@ const keyUsages = { leaf: '0780', authority: '0186' };
 const encodedTrue = Uint8Array.of(tags.boolean, 1, 0xff);
 
 /** A subject or an issuer: its Name and its SubjectPublicKeyInfo, both encoded. */
-export interface Party {
+export interface NameAndKey {
   readonly name: Uint8Array;
   readonly publicKey: Uint8Array;
 }
 
 export interface CertificateFields {
-  readonly subject: Party;
-  readonly issuer: Party;
+  readonly subject: NameAndKey;
+  readonly issuer: NameAndKey;
   /** In hexadecimal digits. */
   readonly serialNumber: string;
   readonly notBefore: Date;
@@ -82,7 +82,7 @@ export function encodeName(commonName: string, organizations: readonly string[])
 }
 
 /** Returns the subject with its original bytes, because Go matches issuer and subject names byte for byte. */
-export function subjectOf({ raw }: X509Certificate): Party {
+export function subjectOf({ raw }: X509Certificate): NameAndKey {
   const fields = decodeElements(bodyAt(bodyAt(raw, 0), 0)).filter(({ tag }) => tag !== fieldTags.version);
   const [_serialNumber, _algorithm, _issuer, _validity, name, publicKey] = fields;
   if (name === undefined || publicKey === undefined) throw new Error('the certificate has no subject');
@@ -96,7 +96,7 @@ function bodyAt(der: Uint8Array, index: number): Uint8Array {
 }
 
 /** The hash of the key's bits (4.2.1.2). */
-function keyIdentifier({ publicKey }: Party): Uint8Array {
+function keyIdentifier({ publicKey }: NameAndKey): Uint8Array {
   const bits = bodyAt(bodyAt(publicKey, 0), 1).subarray(1);
   return createHash('sha1').update(bits).digest();
 }
@@ -106,7 +106,7 @@ const extension = (name: Identifier, value: Uint8Array) =>
 const criticalExtension = (name: Identifier, value: Uint8Array) =>
   sequence(encodeIdentifier(name), encodedTrue, encode(tags.octetString, value));
 
-export function authorityExtensions(authority: Party): Uint8Array[] {
+export function authorityExtensions(authority: NameAndKey): Uint8Array[] {
   return [
     criticalExtension('basicConstraints', sequence(encodedTrue)),
     criticalExtension('keyUsage', encode(tags.bitString, fromHex(keyUsages.authority))),
@@ -114,7 +114,7 @@ export function authorityExtensions(authority: Party): Uint8Array[] {
   ];
 }
 
-export function leafExtensions(issuer: Party, hosts: readonly string[]): Uint8Array[] {
+export function leafExtensions(issuer: NameAndKey, hosts: readonly string[]): Uint8Array[] {
   return [
     criticalExtension('basicConstraints', sequence()),
     criticalExtension('keyUsage', encode(tags.bitString, fromHex(keyUsages.leaf))),

@@ -11,7 +11,7 @@ export {
   type RequestedCertificate,
   readRequest,
   csrProblem,
-  requestedKey,
+  csrPublicKey,
   signRequest,
 } from './sign-request.js';
 export { type CertificateRequest, ensurePki, reissueCertificate } from './store.js';

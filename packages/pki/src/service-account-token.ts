@@ -87,7 +87,7 @@ export function readLegacyClaims(claims: JwtClaims): LegacyClaims | undefined {
 
 /** Returns undefined when the claims are not the complete and consistent claims of a bound token. */
 export function readTokenClaims(claims: JwtClaims): TokenClaims | undefined {
-  const kubernetesClaims = recordOf(claims['kubernetes.io']);
+  const kubernetesClaims = asRecord(claims['kubernetes.io']);
   const serviceAccount = parseBoundObject(kubernetesClaims?.serviceaccount);
   const { namespace } = kubernetesClaims ?? {};
   const audiences = typeof claims.aud === 'string' ? [claims.aud] : claims.aud;
@@ -96,7 +96,7 @@ export function readTokenClaims(claims: JwtClaims): TokenClaims | undefined {
     return undefined;
   if (typeof exp !== 'number' || typeof iat !== 'number') return undefined;
   if (claims.sub !== subjectOf(namespace, serviceAccount.name)) return undefined;
-  const node = recordOf(kubernetesClaims?.node);
+  const node = asRecord(kubernetesClaims?.node);
   return {
     namespace,
     serviceAccount,
@@ -115,13 +115,13 @@ export function readTokenClaims(claims: JwtClaims): TokenClaims | undefined {
 }
 
 function parseBoundObject(value: unknown): BoundObject | undefined {
-  const fields = recordOf(value);
+  const fields = asRecord(value);
   return typeof fields?.name === 'string' && typeof fields.uid === 'string'
     ? { name: fields.name, uid: fields.uid }
     : undefined;
 }
 
-function recordOf(value: unknown): Record<string, unknown> | undefined {
+function asRecord(value: unknown): Record<string, unknown> | undefined {
   return typeof value === 'object' && value !== null && !Array.isArray(value) ? { ...value } : undefined;
 }
 

@@ -18,7 +18,7 @@ export interface RequestedCertificate extends SubjectNames {
  * they all see the same subject.
  */
 export async function readRequest(pem: string): Promise<RequestedCertificate | undefined> {
-  const request = await parse(pem);
+  const request = await parseVerifiedRequest(pem);
   if (request === undefined) return undefined;
   const altNames = (await subjectAltNamesOf(request))?.names.items ?? [];
   const namesOfType = (type: string) => altNames.filter((name) => name.type === type).map((name) => name.value);
@@ -56,7 +56,7 @@ export async function csrProblem(pem: string): Promise<string | undefined> {
 }
 
 /** Returns the public key of a well-formed request, as PEM. */
-export async function requestedKey(pem: string): Promise<string> {
+export async function csrPublicKey(pem: string): Promise<string> {
   const { x509 } = await import('./x509-library.js');
   return new x509.Pkcs10CertificateRequest(pem).publicKey.toString('pem');
 }
@@ -66,7 +66,7 @@ async function subjectAltNamesOf(request: Pkcs10CertificateRequest) {
   return request.extensions.find((extension) => extension instanceof x509.SubjectAlternativeNameExtension);
 }
 
-async function parse(pem: string): Promise<Pkcs10CertificateRequest | undefined> {
+async function parseVerifiedRequest(pem: string): Promise<Pkcs10CertificateRequest | undefined> {
   const { x509 } = await import('./x509-library.js');
   try {
     const request = new x509.Pkcs10CertificateRequest(pem);
@@ -97,7 +97,7 @@ export async function signRequest(
     readonly serialNumber: Uint8Array;
   },
 ): Promise<string> {
-  const request = await parse(pem);
+  const request = await parseVerifiedRequest(pem);
   if (request === undefined)
     throw new Error('the certificate request is malformed, or not signed by its own key');
   const { x509 } = await import('./x509-library.js');

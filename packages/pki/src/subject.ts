@@ -53,6 +53,6 @@ function singleElementBody(der: Uint8Array, tag: number): Uint8Array {
 
 function utf32(bytes: Uint8Array): string {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  const points = Array.from({ length: bytes.byteLength / 4 }, (_, index) => view.getUint32(index * 4));
-  return String.fromCodePoint(...points);
+  const codePoints = Array.from({ length: bytes.byteLength / 4 }, (_, index) => view.getUint32(index * 4));
+  return String.fromCodePoint(...codePoints);
 }

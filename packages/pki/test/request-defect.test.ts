@@ -2,13 +2,13 @@ import t from 'tap';
 import { readRequest, csrProblem } from '../src/sign-request.js';
 
 // Made by `openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:CURVE -subj /CN=a`.
-const p224 = `-----BEGIN CERTIFICATE REQUEST-----
+const p224Csr = `-----BEGIN CERTIFICATE REQUEST-----
 MIGzMGMCAQAwDDEKMAgGA1UEAwwBYTBOMBAGByqGSM49AgEGBSuBBAAhAzoABL3g
 fQOd6tUuSCXdsgpDkEXwZMLO4lykqEPuW9iMz/Zr03/n6XtmwV4hinmPMsBa6Q0/
 XXYMFZSCoAAwCgYIKoZIzj0EAwIDQAAwPQIcBozcFTq5Cy2O1QKEzifwBYUuJd4E
 4HyTyQXsnQIdAIKp0FOhEIY0hg6n7kj9GJQDW8vd7l7NWdLY9jI=
 -----END CERTIFICATE REQUEST-----`;
-const p256 = `-----BEGIN CERTIFICATE REQUEST-----
+const p256Csr = `-----BEGIN CERTIFICATE REQUEST-----
 MIHGMG4CAQAwDDEKMAgGA1UEAwwBYTBZMBMGByqGSM49AgEGCCqGSM49AwEHA0IA
 BL4n0xele0XzLy4/v7ojAanYwZfMgJlDkAUzHBvOXWN7WuSoNimb5amg3xqM4XiN
 iNS+j5OXhfCbPRMcmaJ0/fmgADAKBggqhkjOPQQDAgNIADBFAiBTiWD79ulx+Md5
@@ -17,13 +17,13 @@ s6AnwakkOCpy
 -----END CERTIFICATE REQUEST-----`;
 
 t.test('a CSR with a curve that WebCrypto lacks passes validation, but cannot be signed', async (t) => {
-  t.equal(await csrProblem(p224), undefined);
-  t.equal(await readRequest(p224), undefined);
+  t.equal(await csrProblem(p224Csr), undefined);
+  t.equal(await readRequest(p224Csr), undefined);
 });
 
 t.test('a CSR whose signature is not DER is invalid', async (t) => {
-  t.equal(await csrProblem(p256), undefined);
-  const der = Buffer.from(p256.replace(/-----[^-]+-----/g, ''), 'base64');
+  t.equal(await csrProblem(p256Csr), undefined);
+  const der = Buffer.from(p256Csr.replace(/-----[^-]+-----/g, ''), 'base64');
   // The signature follows the identifier of ecdsa-with-SHA256 and the head of a bit string.
   const algorithm = Buffer.from('2a8648ce3d040302', 'hex');
   der.fill(0xff, der.lastIndexOf(algorithm) + algorithm.length + 3);

@@ -13,7 +13,7 @@ export interface Challenge {
 }
 
 export function parseChallenges(header: string): Challenge[] {
-  const parameter = /([\w-]+)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|([^\s,"]+))/g;
+  const parameterPattern = /([\w-]+)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|([^\s,"]+))/g;
   return [
     ...header.matchAll(
       /(?:^|,)\s*([A-Za-z]+)(?=\s+[\w-]+\s*=|\s*(?:,|$))((?:"[^"]*"|[^"])*?)(?=,\s*[A-Za-z]+\s+[\w-]+\s*=|$)/g,
@@ -21,9 +21,9 @@ export function parseChallenges(header: string): Challenge[] {
   ].map(([, scheme = '', parametersText = '']) => ({
     scheme: scheme.toLowerCase(),
     parameters: Object.fromEntries(
-      [...parametersText.matchAll(parameter)].map(([, name = '', quoted, plain = '']) => [
+      [...parametersText.matchAll(parameterPattern)].map(([, name = '', quotedValue, unquotedValue = '']) => [
         name.toLowerCase(),
-        quoted?.replace(/\\(.)/g, '$1') ?? plain,
+        quotedValue?.replace(/\\(.)/g, '$1') ?? unquotedValue,
       ]),
     ),
   }));
@@ -58,7 +58,7 @@ export async function authorize(request: AuthorizationRequest): Promise<string |
 
 async function fetchToken(
   { server, scope, credentials, send }: AuthorizationRequest,
-  { parameters: { realm = '', service, scope: requested = '' } }: Challenge,
+  { parameters: { realm = '', service, scope: challengeScopes = '' } }: Challenge,
 ): Promise<string> {
   if (!URL.canParse(realm))
     throw new RegistryError('unavailable', `${server.host} specifies an invalid token server: '${realm}'`);
@@ -68,7 +68,7 @@ async function fetchToken(
     throw new RegistryError('denied', `${server.host} specifies a token server without TLS: ${url.host}`);
   if (service !== undefined) url.searchParams.set('service', service);
   // Also requests the challenge's scope, because a mirror may keep the repository under another name.
-  for (const tokenScope of new Set([scope, ...requested.split(' ').filter((part) => part !== '')]))
+  for (const tokenScope of new Set([scope, ...challengeScopes.split(' ').filter((part) => part !== '')]))
     url.searchParams.append('scope', tokenScope);
   const response = await send(
     url,

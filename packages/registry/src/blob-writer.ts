@@ -1,7 +1,7 @@
 import { createHash, type Hash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import type { DiskFile } from '@kubelab/world';
-import { releaseBuffers } from './buffer-collection.js';
+import { recordProcessedBytes } from './buffer-collection.js';
 
 const batchBytes = 1024 * 1024;
 /**
@@ -93,6 +93,6 @@ export class BlobWriter {
     this.#hash.update(chunk);
     this.checksum = crc32(chunk, this.checksum);
     this.bytes += chunk.length;
-    releaseBuffers(chunk.length);
+    recordProcessedBytes(chunk.length);
   }
 }

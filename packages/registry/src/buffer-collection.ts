@@ -12,7 +12,7 @@ let garbageBytes = 0;
  * `garbageBytesMax` bytes. Streaming allocates large buffers but few objects, so V8 would otherwise free the
  * buffers with much slower full collections.
  */
-export function releaseBuffers(bytes: number): void {
+export function recordProcessedBytes(bytes: number): void {
   garbageBytes += bytes;
   if (garbageBytes < garbageBytesMax) return;
   garbageBytes = 0;

@@ -28,7 +28,7 @@ export class ByteReader {
   }
 
   /** Yields the next bytes as they arrive, and returns how many were missing at the end of the stream. */
-  async *pieces(byteCount = Number.POSITIVE_INFINITY): AsyncGenerator<Buffer, number> {
+  async *readChunks(byteCount = Number.POSITIVE_INFINITY): AsyncGenerator<Buffer, number> {
     let remainingBytes = byteCount;
     while (remainingBytes > 0) {
       const chunk = this.#buffer.length > 0 ? this.#buffer : await this.#nextChunk();
@@ -44,7 +44,7 @@ export class ByteReader {
   /** Discards the next bytes and returns their count, which is lower only at the end of the stream. */
   async discard(byteCount: number): Promise<number> {
     let discarded = 0;
-    for await (const piece of this.pieces(byteCount)) discarded += piece.length;
+    for await (const piece of this.readChunks(byteCount)) discarded += piece.length;
     return discarded;
   }
 

@@ -68,7 +68,7 @@ export class RegistryClient {
   /** Returns the digest of a tag without counting as a pull. Undefined: the registry does not report it. */
   async fetchDigest(tag: string): Promise<string | undefined> {
     const request: RegistryRequest = { method: 'HEAD', headers: { accept: manifestTypes } };
-    const { headers, discard } = await this.#request(`manifests/${tag}`, request, ({ resolves }) => resolves);
+    const { headers, discard } = await this.#request(`manifests/${tag}`, request, ({ canResolveTags }) => canResolveTags);
     discard();
     const digest = headers['docker-content-digest'];
     return digest !== undefined && isDigest(digest) ? digest : undefined;
@@ -80,7 +80,7 @@ export class RegistryClient {
     const response = await this.#request(
       `manifests/${tagOrDigest}`,
       { headers: { accept: manifestTypes } },
-      ({ resolves }) => isByDigest || resolves,
+      ({ canResolveTags }) => isByDigest || canResolveTags,
     );
     const bytes = await this.#readManifestBody(response);
     const expectedDigest = isByDigest ? tagOrDigest : (response.headers['docker-content-digest'] ?? '');
@@ -108,10 +108,10 @@ export class RegistryClient {
     { digest }: Descriptor,
     offset: number,
   ): Promise<{ readonly start: number; readonly chunks: AsyncIterable<Uint8Array>; close(): void }> {
-    const range: Record<string, string> = offset === 0 ? {} : { range: `bytes=${offset}-` };
+    const rangeHeader: Record<string, string> = offset === 0 ? {} : { range: `bytes=${offset}-` };
     // Compression in transit would change the blob's digest.
     const response = await this.#request(`blobs/${digest}`, {
-      headers: { 'accept-encoding': 'identity', ...range },
+      headers: { 'accept-encoding': 'identity', ...rangeHeader },
     });
     const [, rangeStart] = /^bytes (\d+)-/.exec(response.headers['content-range'] ?? '') ?? [];
     const start = response.status === 206 ? Number(rangeStart ?? offset) : 0;
@@ -205,13 +205,13 @@ export class RegistryClient {
   async #authorize(host: RegistryHost, { url: server, headers }: FinalResponse): Promise<boolean> {
     const { credentials, reference } = this.#options;
     const isSameOrigin = server.origin === this.#withScheme(host, host.url).origin;
-    const redirected = isSameOrigin
+    const redirectedRepository = isSameOrigin
       ? undefined
       : /^\/v2\/(.+)\/(?:manifests|blobs)\//.exec(server.pathname)?.[1];
     const authHeader = await authorize({
       challenges: parseChallenges(headers['www-authenticate'] ?? ''),
       server,
-      scope: `repository:${redirected ?? reference.repository}:pull`,
+      scope: `repository:${redirectedRepository ?? reference.repository}:pull`,
       credentials: isSameOrigin ? credentials : undefined,
       send: (realm, authHeaders) =>
         this.#followRedirects(realm, ({ origin }) => ({
@@ -265,7 +265,7 @@ export class RegistryClient {
       });
     } catch (error) {
       if (
-        !host.plainAllowed ||
+        !host.allowsPlainHttp ||
         this.#plainHttpHosts.has(host) ||
         !(isWithoutTls(error) || isBrokenConnection(error))
       )

@@ -29,9 +29,9 @@ export async function* decompress(chunks: AsyncIterable<Uint8Array>): AsyncGener
   const source = new ByteReader(chunks);
   try {
     const firstBytes = await source.peek(4);
-    if (isGzip(firstBytes)) yield* pipeThrough(source.pieces(), zlib.createGunzip(gzipOptions));
+    if (isGzip(firstBytes)) yield* pipeThrough(source.readChunks(), zlib.createGunzip(gzipOptions));
     else if (isZstd(firstBytes)) for await (const frame of zstdFrames(source)) yield* unzstd(frame);
-    else yield* source.pieces();
+    else yield* source.readChunks();
   } finally {
     await source.close();
   }

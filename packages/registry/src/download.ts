@@ -3,7 +3,7 @@ import type { BlobWriter } from './blob-writer.js';
 import { attemptsMax, type Descriptor, RegistryError } from './contract.js';
 import { isBrokenConnection } from './failure.js';
 
-const retryMs = 500;
+const retryDelayMs = 500;
 
 /** Reads a blob from byte `offset` on; `start` is where the response really begins. */
 export type OpenBlob = (
@@ -31,7 +31,7 @@ export async function download({ timers }: World, writer: BlobWriter, source: Do
       // A connection that made progress resets the count of attempts.
       if (writer.bytes > bytesBefore) attempt = 0;
       if (error instanceof DiskError || !isBrokenConnection(error) || attempt >= attemptsMax) throw error;
-      await timers.sleep(retryMs, signal);
+      await timers.sleep(retryDelayMs, signal);
     }
   }
   if (writer.digest !== descriptor.digest)

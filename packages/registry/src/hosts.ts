@@ -12,11 +12,11 @@ export interface RegistryHost {
   /** Set for mirrors: the registry's name, which they get as the parameter `ns`. */
   readonly namespace: string | undefined;
   /** Whether this server is trusted to resolve tags to digests. */
-  readonly resolves: boolean;
+  readonly canResolveTags: boolean;
   readonly headers: Readonly<Record<string, string>>;
   readonly tls: TlsSettings | undefined;
   /** True for a loopback registry without a hosts.toml. The client may fall back to plain HTTP for it. */
-  readonly plainAllowed: boolean;
+  readonly allowsPlainHttp: boolean;
   /**
    * The folder whose hosts.toml has, or would have, the settings of this server. Error messages point the
    * user to this folder.
@@ -90,9 +90,9 @@ export async function textOf(
 function defaultHostOf(registry: string): RegistryHost {
   const host = registry === 'docker.io' ? 'registry-1.docker.io' : registry;
   const url = new URL(`https://${host}/v2/`);
-  const plainAllowed = isLoopback(url.hostname);
+  const allowsPlainHttp = isLoopback(url.hostname);
   const directory = `${userFolder}/${folderNameOf(registry)}`;
-  return { url, namespace: undefined, resolves: true, headers: {}, tls: undefined, plainAllowed, directory };
+  return { url, namespace: undefined, canResolveTags: true, headers: {}, tls: undefined, allowsPlainHttp, directory };
 }
 
 interface HostsFile {
@@ -245,7 +245,7 @@ async function parseHost(
   return {
     url,
     namespace: url.host === registryUrl.host ? undefined : file.registry,
-    resolves: capabilitiesOf(table).includes('resolve'),
+    canResolveTags: capabilitiesOf(table).includes('resolve'),
     headers: Object.fromEntries(
       Object.entries(propertiesOf(table.field('header'))).map(([name, value]) => [
         name,
@@ -253,7 +253,7 @@ async function parseHost(
       ]),
     ),
     tls: await loadTlsSettings(world, file, table),
-    plainAllowed: false,
+    allowsPlainHttp: false,
     directory: file.directory,
   };
 }

@@ -13,7 +13,7 @@ import type { Duplex } from 'node:stream';
 import { connect as connectTls, createSecureContext, rootCertificates, type SecureContext } from 'node:tls';
 import { addressAttemptTimeoutMs, propertiesOf } from '@kubelab/world/helpers';
 import { idleMsMax } from './contract.js';
-import { type ProxySettings, createProxyError, proxyOf } from './proxy.js';
+import { type ProxySettings, createProxyError, selectProxy } from './proxy.js';
 
 export interface TlsSettings {
   /** Certificate authorities in PEM, in addition to those of this machine. */
@@ -68,7 +68,7 @@ const systemCertificates = [
 
 export function createHttp(options: HttpOptions): Http {
   const agents = new Map<TlsSettings | undefined, HttpsAgent>();
-  const plain = new PlainAgent(options);
+  const httpAgent = new PlainAgent(options);
   const secure = (tls: TlsSettings | undefined) => {
     const agent = agents.get(tls) ?? new TunnelAgent(options, tls);
     agents.set(tls, agent);
@@ -78,13 +78,13 @@ export function createHttp(options: HttpOptions): Http {
     send: async ({ url, method, headers, tls, signal }) => {
       const requestOptions = { method, headers, ...(signal === undefined ? {} : { signal }) };
       if (url.protocol === 'https:') return sendRequest(requestHttps(url, { ...requestOptions, agent: secure(tls) }));
-      const proxy = proxyOf(url, options.proxies);
-      if (proxy === undefined) return sendRequest(requestHttp(url, { ...requestOptions, agent: plain }));
+      const proxy = selectProxy(url, options.proxies);
+      if (proxy === undefined) return sendRequest(requestHttp(url, { ...requestOptions, agent: httpAgent }));
       // A proxy gets the whole URL of requests without TLS.
       return sendRequest(
         requestHttp({
           ...requestOptions,
-          agent: plain,
+          agent: httpAgent,
           ...addressOf(proxy),
           path: url.href,
           headers: { ...headers, host: url.host, ...proxyAuthorization(proxy) },
@@ -92,7 +92,7 @@ export function createHttp(options: HttpOptions): Http {
       ).catch((error: unknown) => Promise.reject(createProxyError(error, { proxy, url })));
     },
     close: () => {
-      plain.destroy();
+      httpAgent.destroy();
       for (const agent of agents.values()) agent.destroy();
     },
   };
@@ -133,8 +133,8 @@ const addressOf = ({ hostname, port, protocol }: URL): Target => ({
 
 function proxyAuthorization({ username, password }: URL): Record<string, string> {
   if (username === '') return {};
-  const plain = `${decodeURIComponent(username)}:${decodeURIComponent(password)}`;
-  return { 'proxy-authorization': `Basic ${Buffer.from(plain).toString('base64')}` };
+  const userAndPassword = `${decodeURIComponent(username)}:${decodeURIComponent(password)}`;
+  return { 'proxy-authorization': `Basic ${Buffer.from(userAndPassword).toString('base64')}` };
 }
 
 type ConnectCallback = (error: Error | null, socket: Duplex) => void;
@@ -192,7 +192,7 @@ class TunnelAgent extends HttpsAgent {
     const url = new URL(
       `https://${target.host.includes(':') ? `[${target.host}]` : target.host}:${target.port}`,
     );
-    const proxy = proxyOf(url, this.#options.proxies);
+    const proxy = selectProxy(url, this.#options.proxies);
     const socket = await (proxy === undefined
       ? dial(this.#options, target)
       : this.#throughProxy(proxy, target).catch((error: unknown) =>

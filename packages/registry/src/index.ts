@@ -1,5 +1,5 @@
 export type { RegistryFolders } from './access.js';
-export { releaseBuffers } from './buffer-collection.js';
+export { recordProcessedBytes } from './buffer-collection.js';
 export {
   type CacheEntries,
   type CacheSettings,

@@ -57,7 +57,7 @@ export function manageImages(options: ManagerOptions): ImageManager {
   return {
     list: async () => ({
       images: await Promise.all((await store.list()).map((image) => withSize(store, image))),
-      pulls: await store.pulls(),
+      pulls: await store.listPulls(),
     }),
     load: async (file, name) => (await loadImageFile({ ...options, name }, file)).map((image) => image.name),
     pull: async (name, credentials, { pin } = { pin: false }) => {

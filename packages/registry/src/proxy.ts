@@ -28,7 +28,7 @@ export const isLoopback = (host: string): boolean =>
  * `.example.com` (only its subdomains), addresses, CIDRs, each with or without a port, and `*`. Throws
  * ProxyError if the proxy is not a URL of HTTP or HTTPS.
  */
-export function proxyOf(url: URL, { httpProxy, httpsProxy, noProxy }: ProxySettings): URL | undefined {
+export function selectProxy(url: URL, { httpProxy, httpsProxy, noProxy }: ProxySettings): URL | undefined {
   const proxySetting = url.protocol === 'https:' ? httpsProxy : httpProxy;
   if (proxySetting === '' || isLoopback(url.hostname)) return undefined;
   const port = url.port === '' ? (url.protocol === 'https:' ? '443' : '80') : url.port;

@@ -86,7 +86,7 @@ async function fetchImage(
   const { name, reference } = target;
   const storedImage = await store.find(name);
   if (storedImage?.source === 'registry' && (await isCurrent(store, client, reference, storedImage))) return storedImage;
-  const top = await resolve(store, client, target);
+  const top = await resolveReference(store, client, target);
   const index = await store.readJson<ImageIndex & { readonly schemaVersion?: number }>(top.digest);
   if (index.schemaVersion === 1)
     throw new RegistryError(
@@ -130,7 +130,7 @@ async function isCurrent(
   }
 }
 
-async function resolve(
+async function resolveReference(
   store: ImageStore,
   client: RegistryClient,
   { reference, name }: PullTarget,

@@ -12,7 +12,7 @@ import type { ImageReference } from './reference.js';
  */
 const responseMsMax = 6_000;
 
-export interface ReachOptions extends RegistryFolders, Pick<PullOptions, 'world' | 'http' | 'credentials'> {
+export interface ReachabilityOptions extends RegistryFolders, Pick<PullOptions, 'world' | 'http' | 'credentials'> {
   /** The time that each server has for its response. Default: 6 s. */
   readonly responseTimeoutMs?: number | undefined;
 }
@@ -23,7 +23,7 @@ export interface ReachOptions extends RegistryFolders, Pick<PullOptions, 'world'
  * a pull at Docker Hub. Rejects with RegistryError if a hosts.toml cannot be read.
  */
 export async function whyUnreachable(
-  options: ReachOptions,
+  options: ReachabilityOptions,
   reference: ImageReference,
 ): Promise<string | undefined> {
   const { world, hostsFolders } = options;
@@ -44,7 +44,7 @@ export async function whyUnreachable(
 }
 
 async function probeHost(
-  { world, http, credentials, responseTimeoutMs = responseMsMax }: ReachOptions,
+  { world, http, credentials, responseTimeoutMs = responseMsMax }: ReachabilityOptions,
   reference: ImageReference,
   { host, isMirror }: { readonly host: RegistryHost; readonly isMirror: boolean },
 ): Promise<string | undefined> {
@@ -60,9 +60,9 @@ async function probeHost(
     },
   };
   const { signal } = controller;
-  // The client skips hosts without `resolves`. Turn the flag on so that the host is probed, unless the host
+  // The client skips hosts without `canResolveTags`. Turn the flag on so that the host is probed, unless the host
   // is a mirror and the image has no digest.
-  const hosts = [{ ...host, resolves: host.resolves || !isMirror || reference.digest !== undefined }];
+  const hosts = [{ ...host, canResolveTags: host.canResolveTags || !isMirror || reference.digest !== undefined }];
   const client = new RegistryClient({ world, http: observedHttp, hosts, reference, credentials, signal });
   // A timeout after a first response is not a failure: a mirror may still be fetching the image.
   const timeoutError = () =>

@@ -25,8 +25,8 @@ const lockWaitMs = 1_000;
  * A pull writes its progress this often. Without an update for three times as
  * long, its process may have exited.
  */
-const progressMs = 2_000;
-const staleMs = 3 * progressMs;
+const progressIntervalMs = 2_000;
+const staleMs = 3 * progressIntervalMs;
 /** Returns the name of a pull's lock, given the pull's ID or the path of its progress record. */
 const pullLockName = (pull: string) => `pull-${pull.replace(/^.*\/|\..*$/g, '')}`;
 
@@ -268,7 +268,7 @@ export class ImageStore {
     const startedAtMs = clock.nowMs();
     let wanted: readonly Descriptor[] = [];
     const writeProgress = async () => {
-      const record = { name, startedAtMs, updatedAtMs: clock.nowMs(), ...(await this.#progress(wanted)) };
+      const record = { name, startedAtMs, updatedAtMs: clock.nowMs(), ...(await this.#measureProgress(wanted)) };
       await this.#writeUnflushed(`${path}.tmp`, record);
       await disk.rename(`${path}.tmp`, path);
     };
@@ -278,7 +278,7 @@ export class ImageStore {
     await this.withLock('collect', () => Promise.resolve());
     const timer = timers.setInterval(() => {
       lastWrite = lastWrite.then(writeProgress).catch(() => undefined); // Progress is for information only.
-    }, progressMs);
+    }, progressIntervalMs);
     try {
       return await work((blobs) => {
         wanted = blobs;
@@ -291,7 +291,7 @@ export class ImageStore {
   }
 
   /** Returns the pulls in progress. */
-  async pulls(): Promise<PullProgress[]> {
+  async listPulls(): Promise<PullProgress[]> {
     const now = this.#world.clock.nowMs();
     const records = await this.#readRecords<PullProgress & { readonly updatedAtMs: number }>(
       'pulls',
@@ -321,7 +321,7 @@ export class ImageStore {
   }
 
   /** Returns how many bytes of these blobs are on disk, including partial downloads. */
-  async #progress(requiredBlobs: readonly Descriptor[]): Promise<Pick<PullProgress, 'doneBytes' | 'totalBytes'>> {
+  async #measureProgress(requiredBlobs: readonly Descriptor[]): Promise<Pick<PullProgress, 'doneBytes' | 'totalBytes'>> {
     const sizes = await Promise.all(
       requiredBlobs.map(async ({ digest, size }) => ((await this.hasBlob(digest)) ? size : this.#partialBytes(digest))),
     );
@@ -344,7 +344,7 @@ export class ImageStore {
     const { disk } = this.#world;
     if (!(await disk.exists(this.directory))) return;
     await this.withLock('collect', async () => {
-      if ((await this.pulls()).length > 0) return;
+      if ((await this.listPulls()).length > 0) return;
       const neededDigests = new Set<string>();
       for (const image of await this.list())
         for (const digest of await this.#blobsOf(image)) neededDigests.add(digest);

@@ -100,16 +100,16 @@ async function* readEntries(source: ByteReader, sparse: boolean): AsyncGenerator
       if (sizeBytes > extensionBytesMax) throw new TarError(`an extension header of ${sizeBytes} bytes`);
       if (flag === 'g') globalBytes += blockBytes + sizeBytes;
       if (globalBytes > extensionBytesMax) throw new TarError(`global headers of ${globalBytes} bytes`);
-      const data = await source.take(padded(sizeBytes));
-      if (data.length < padded(sizeBytes)) throw new TarError('the archive ends within a header');
+      const data = await source.take(paddedSize(sizeBytes));
+      if (data.length < paddedSize(sizeBytes)) throw new TarError('the archive ends within a header');
       extensions.add(flag, header, data, sizeBytes);
       continue;
     }
     const entry = parseEntry(header, flag, sizeBytes, extensions);
     extensions = new Extensions(sparse);
     yield entry;
-    const missingBytes = yield* source.pieces(padded(entry.sizeBytes));
-    if (missingBytes > padded(entry.sizeBytes) - entry.sizeBytes)
+    const missingBytes = yield* source.readChunks(paddedSize(entry.sizeBytes));
+    if (missingBytes > paddedSize(entry.sizeBytes) - entry.sizeBytes)
       throw new TarError('the archive ends in the middle of an entry');
     // Some programs end an archive right after the data of its last file. containerd accepts that.
     if (missingBytes > 0) yield Buffer.alloc(missingBytes);
@@ -129,7 +129,7 @@ function parseEntry(header: Buffer, flag: string, sizeInHeader: number, extensio
     throw new TarError(`${quoteTarName(name)} is a ${entryType} with data`);
   const linkName = extensions.linkPath ?? textAt(header, 157, 100);
   const target = entryType === 'link' ? normalizePath(linkName) : entryType === 'symlink' ? linkName : '';
-  const headers = Buffer.concat([...extensions.raw, header]);
+  const headers = Buffer.concat([...extensions.rawBlocks, header]);
   const entry = { path: normalizePath(name), type: entryType, target, sizeBytes, header: headers };
   return extensions.sparseMap === undefined
     ? entry
@@ -162,7 +162,7 @@ function normalizePath(name: string): string {
 
 /** The extension headers before an entry, and the values in them. */
 class Extensions {
-  readonly raw: Buffer[] = [];
+  readonly rawBlocks: Buffer[] = [];
   path: string | undefined;
   linkPath: string | undefined;
   sizeBytes: number | undefined;
@@ -179,7 +179,7 @@ class Extensions {
     if (flag === 'g') return;
     if (this.#seenFlags.has(flag)) throw new TarError(`two extension headers of type ${flag} for one entry`);
     this.#seenFlags.add(flag);
-    this.raw.push(header, data);
+    this.rawBlocks.push(header, data);
     const content = data.subarray(0, sizeBytes);
     if (flag === 'x') this.#addPax(content);
     else if (flag === 'L') this.path ??= textAt(content, 0, sizeBytes);
@@ -207,7 +207,7 @@ class Extensions {
   }
 }
 
-const padded = (bytes: number) => Math.ceil(bytes / blockBytes) * blockBytes;
+const paddedSize = (bytes: number) => Math.ceil(bytes / blockBytes) * blockBytes;
 
 function textAt(bytes: Buffer, start: number, length: number): string {
   const field = bytes.subarray(start, start + length);

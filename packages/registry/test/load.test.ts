@@ -23,9 +23,9 @@ function setUp(t: Test) {
     const isRaw = typeof data === 'string' || Buffer.isBuffer(data);
     writeFileSync(join(directory, path), isRaw ? data : JSON.stringify(data));
   };
-  const pack = (folder: string, file: string, ...options: string[]) =>
+  const createTar = (folder: string, file: string, ...options: string[]) =>
     execFileSync('tar', [...options, '-cf', join(directory, file), '-C', join(directory, folder), '.']);
-  return { directory, store, load, write, pack };
+  return { directory, store, load, write, pack: createTar };
 }
 
 /** Writes an OCI image layout with two platforms, as `docker buildx` does, and returns the layers' data. */
@@ -50,13 +50,13 @@ function writeLayout(write: (path: string, data: Buffer | object) => void, folde
 }
 
 t.test('an OCI image layout loads from a folder or an archive', async (t) => {
-  const { store, load, write, pack, directory } = setUp(t);
+  const { store, load, write, pack: createTar, directory } = setUp(t);
   const { layer, index, amd64Digest } = writeLayout(write, 'web', 'v1');
   const [image] = await load('web');
   t.match(image, { name: 'docker.io/library/web:v1', digest: index.digest, source: 'file' });
   t.equal(image?.manifest.digest, amd64Digest);
   t.ok(existsSync(store.blobPath(digestOf(layer))));
-  pack('web', 'other.tar.gz', '-z');
+  createTar('web', 'other.tar.gz', '-z');
   t.match(await load('other.tar.gz'), [{ name: 'docker.io/library/other:v1', digest: index.digest }]);
   t.match(await load('other.tar.gz', 'ghcr.io/team/x'), [{ name: 'ghcr.io/team/x:latest' }]);
   writeLayout(write, 'full', 'registry.example/full:2');
@@ -68,7 +68,7 @@ t.test('an OCI image layout loads from a folder or an archive', async (t) => {
 });
 
 t.test('`docker save` archives load in the old format (symlinks) and the new one (blobs)', async (t) => {
-  const { store, load, write, pack, directory } = setUp(t);
+  const { store, load, write, pack: createTar, directory } = setUp(t);
   const [small, largeLayer] = [randomBytes(1000), randomBytes(1_500_000)];
   const config = Buffer.from(JSON.stringify({ config: { Cmd: ['x'] } }));
   write('old/config.json', config);
@@ -79,7 +79,7 @@ t.test('`docker save` archives load in the old format (symlinks) and the new one
   symlinkSync('../1/layer.tar', join(directory, 'old/3/layer.tar'));
   const Layers = ['1/layer.tar', '2/layer.tar', '3/layer.tar'];
   write('old/manifest.json', [{ Config: 'config.json', RepoTags: ['web:1', 'team/web:1'], Layers }]);
-  pack('old', 'old.tar');
+  createTar('old', 'old.tar');
   const images = await load('old.tar');
   t.strictSame(
     images.map(({ name }) => name),
@@ -98,17 +98,17 @@ t.test('`docker save` archives load in the old format (symlinks) and the new one
   for (const data of [small, config]) write(`new/blobs/sha256/${sha256Hex(data)}`, data);
   const [Config, layer] = [`blobs/sha256/${sha256Hex(config)}`, `blobs/sha256/${sha256Hex(small)}`];
   write('new/manifest.json', [{ Config, RepoTags: ['new:1'], Layers: [layer] }]);
-  pack('new', 'new.tar');
+  createTar('new', 'new.tar');
   t.match(await load('new.tar'), [{ name: 'docker.io/library/new:1' }]);
 });
 
 t.test('files that are not images are rejected', async (t) => {
-  const { load, write, pack } = setUp(t);
+  const { load, write, pack: createTar } = setUp(t);
   write('text', 'plain text, and more of it than a header has. '.repeat(30));
   await t.rejects(load('text'), { code: 'invalid', message: /is not an image, or is damaged/ });
   write('folder/a', 'x');
   await t.rejects(load('folder'), /is not an image/);
-  pack('folder', 'a.tar');
+  createTar('folder', 'a.tar');
   await t.rejects(load('a.tar'), /is not an image/);
   write('up/manifest.json', [{ Config: '../text', RepoTags: ['a'], Layers: [] }]);
   await t.rejects(load('up'), /lacks \.\.\/text/);

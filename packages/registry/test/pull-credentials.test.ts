@@ -30,14 +30,14 @@ t.test('pulls authenticate with bearer tokens or basic auth', async (t) => {
     message:
       /pull access denied, repository does not exist or may require authorization: requested access is denied/,
   });
-  const [wrong, right] = [
+  const [wrong, validCredentials] = [
     { username: 'wrong', password: 'old' },
     { username: 'me', password: 'se:cret' },
   ];
   await t.rejects(pull(`${host}/private/app`, { credentials: wrong }), {
     message: /^(?!.*old).*wrong user name/,
   });
-  await pull(`${host}/private/app`, { credentials: right });
+  await pull(`${host}/private/app`, { credentials: validCredentials });
   await store.remove(`${host}/private/app:latest`);
   registry.intercept = ({ headers }, response) => {
     if (decodeBasicAuth(headers.authorization) === valid) return false;
@@ -45,7 +45,7 @@ t.test('pulls authenticate with bearer tokens or basic auth', async (t) => {
     return true;
   };
   await t.rejects(pull(`${host}/private/app`), { code: 'denied' });
-  await pull(`${host}/private/app`, { credentials: right });
+  await pull(`${host}/private/app`, { credentials: validCredentials });
 });
 
 t.test('a refused anonymous token is not reported as a wrong password', async (t) => {

@@ -17,7 +17,7 @@ t.test('an image is fetched once; later pulls only check whether the tag has mov
   t.match(image, { name: `${host}/team/app:v1`, digest: manifest.digest, source: 'registry' });
   for (const bytes of layers) t.ok(readFileSync(store.blobPath(digestOf(bytes))).equals(bytes));
   t.strictSame(await store.list(), [image]);
-  t.strictSame(await store.pulls(), []);
+  t.strictSame(await store.listPulls(), []);
   registry.requests.length = 0;
   t.strictSame(await pull(`${host}/team/app:v1`), image);
   t.strictSame(registry.requests, ['HEAD /v2/team/app/manifests/v1']);
@@ -52,14 +52,14 @@ t.test('an interrupted download resumes, also after the process was killed', asy
   t.match(registry.headers.at(-1)?.range, /^bytes=[1-9]\d+-$/);
   // Simulates the partial download that a killed process leaves.
   rmSync(store.blobPath(digestOf(layerData)));
-  const partial = join(directory, 'images/partial', digestOf(layerData).replace(':', '-'));
-  writeFileSync(partial, layerData.subarray(0, 2_000_000));
+  const partialPath = join(directory, 'images/partial', digestOf(layerData).replace(':', '-'));
+  writeFileSync(partialPath, layerData.subarray(0, 2_000_000));
   await pull(`${host}/app`);
   t.equal(registry.headers.at(-1)?.range, 'bytes=2000000-');
   t.ok(readFileSync(store.blobPath(digestOf(layerData))).equals(layerData));
   // A server that ignores Range and always sends the whole blob.
   rmSync(store.blobPath(digestOf(layerData)));
-  writeFileSync(partial, layerData.subarray(0, 1_000_000));
+  writeFileSync(partialPath, layerData.subarray(0, 1_000_000));
   registry.intercept = ({ headers }) => {
     delete headers.range;
     return false;
@@ -112,13 +112,13 @@ t.test('a process with a skewed clock recognizes running and finished pulls', as
   const skewedStore = new ImageStore({ ...world, clock }, store.directory);
   await store.trackPull('slow', async () => {
     const { digest } = await store.addContent([Buffer.from('a layer')]);
-    t.match(await skewedStore.pulls(), [{ name: 'slow' }]);
+    t.match(await skewedStore.listPulls(), [{ name: 'slow' }]);
     await skewedStore.collectGarbage();
     t.ok(await store.hasBlob(digest));
   });
   const killedPullRecord = { format: 1, name: 'killed', updatedAtMs: clock.nowMs() };
   writeFileSync(join(directory, 'images/pulls/killed.json'), JSON.stringify(killedPullRecord));
-  t.strictSame(await store.pulls(), []);
+  t.strictSame(await store.listPulls(), []);
   await store.collectGarbage();
   t.strictSame(
     readdirSync(join(directory, 'images/locks')).filter((name) => name.startsWith('pull')),
@@ -131,7 +131,7 @@ t.test('files that are empty after a power cut do not stop the clean-up', async 
   registry.addImage('app', 'latest', [randomBytes(10)]);
   const { manifest } = await pull(`${host}/app`);
   writeFileSync(join(directory, 'images/pulls/x.json'), '');
-  t.strictSame(await store.pulls(), []);
+  t.strictSame(await store.listPulls(), []);
   writeFileSync(store.blobPath(manifest.digest), '');
   await store.collectGarbage();
   t.strictSame(readdirSync(join(directory, 'images/pulls')), []);
@@ -290,10 +290,10 @@ t.test('hosts.toml can add a private CA, and a server without TLS gets a clear e
   };
   await pull(`${host}/app:stored`);
   t.strictSame(storage.requests, ['GET /signed'], 'the CA is trusted for the redirect target too');
-  const plain = await MockRegistry.start();
-  t.teardown(() => plain.close());
-  writeHostsToml(plain.host, `server = "https://${plain.host}"`);
-  await t.rejects(pull(`${plain.host}/app`), /HTTP response to HTTPS client; .*server = "http:/);
+  const httpRegistry = await MockRegistry.start();
+  t.teardown(() => httpRegistry.close());
+  writeHostsToml(httpRegistry.host, `server = "https://${httpRegistry.host}"`);
+  await t.rejects(pull(`${httpRegistry.host}/app`), /HTTP response to HTTPS client; .*server = "http:/);
 });
 
 t.test('a server that accepts connections but never responds does not block a pull forever', async (t) => {

@@ -5,7 +5,7 @@ import { gzipSync } from 'node:zlib';
 import t from 'tap';
 import { parseChallenges } from '../src/authorization.js';
 import { credentialsFor, decompress, parseReference } from '../src/index.js';
-import { proxyOf, proxySettings } from '../src/proxy.js';
+import { selectProxy, proxySettings } from '../src/proxy.js';
 
 const secret = (auths: object) => ({
   '.dockerconfigjson': JSON.stringify({ auths }),
@@ -65,7 +65,7 @@ t.test('the environment selects the HTTP proxy', async (t) => {
     http_proxy: 'http://u:p@plain:1',
     NO_PROXY: 'intern.example, .sub.example,10.0.0.0/8,x:5000',
   };
-  const proxyHostOf = (url: string) => proxyOf(new URL(url), proxySettings(env))?.host;
+  const proxyHostOf = (url: string) => selectProxy(new URL(url), proxySettings(env))?.host;
   t.equal(proxyHostOf('https://docker.io/'), 'proxy:3128');
   t.equal(proxyHostOf('http://docker.io/'), 'plain:1');
   for (const url of [
@@ -90,11 +90,11 @@ t.test('layers may be plain, gzip or zstd, whatever their media type', async (t)
     'base64',
   );
   const unpack = async (data: Buffer) => {
-    async function* pieces() {
+    async function* smallChunks() {
       for (let at = 0; at < data.length; at += 3) yield data.subarray(at, at + 3);
     }
     const parts: Buffer[] = [];
-    for await (const part of decompress(pieces())) parts.push(Buffer.from(part));
+    for await (const part of decompress(smallChunks())) parts.push(Buffer.from(part));
     return Buffer.concat(parts).toString();
   };
   t.equal(await unpack(gzipSync(text)), text);

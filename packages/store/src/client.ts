@@ -109,15 +109,15 @@ class StoreClient implements Store {
   watch(request: WatchRequest, options?: { readonly signal?: AbortSignal }): StoreWatch {
     let member: Member | undefined;
     const watch: ResumingWatch = new ResumingWatch(this.#context.world, request, {
-      open: async (resumed) => {
+      open: async (resumeRequest) => {
         member =
           this.#members.pickForWatch() ??
-          (await this.#members.reach({
+          (await this.#members.waitForMember({
             untilMs: Number.POSITIVE_INFINITY,
             forWatch: true,
             isAborted: () => watch.closed,
           }));
-        return member.client.openStream('store.watch', resumed, { deadlineMs: Number.POSITIVE_INFINITY });
+        return member.client.openStream('store.watch', resumeRequest, { deadlineMs: Number.POSITIVE_INFINITY });
       },
       onFailure: (error) => {
         if (member !== undefined) this.#members.recordFailure(member, error, Number.POSITIVE_INFINITY);
@@ -209,11 +209,11 @@ class StoreClient implements Store {
     let tryMs = firstAttemptTimeoutMs;
     for (;;) {
       const member =
-        this.#members.pickForRequest(clock.monotonicMs()) ?? (await this.#members.reach({ untilMs, isAborted }));
+        this.#members.pickForRequest(clock.monotonicMs()) ?? (await this.#members.waitForMember({ untilMs, isAborted }));
       try {
         const response = await this.#sendRequest(member, method, message, { untilMs, tryMs, ...options });
         if (method !== 'store.status') this.#members.recordResponse(member, response.head);
-        this.#failoverSteps.reached(member.client.server);
+        this.#failoverSteps.recordRecovery(member.client.server);
         return response;
       } catch (error) {
         if (!(error instanceof WireError)) throw error;

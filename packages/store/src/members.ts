@@ -18,7 +18,7 @@ const unresponsiveMsMax = 1_500;
  * as other members forward to it.
  */
 const avoidLeaderMs = 5_000;
-/** The interval at which `reach` checks for a connection. It doubles from `pollMinMs` up to `pollMaxMs`. */
+/** The interval at which `waitForMember` checks for a connection. It doubles from `pollMinMs` up to `pollMaxMs`. */
 const pollMinMs = 1;
 const pollMaxMs = 25;
 
@@ -145,14 +145,14 @@ export class Members {
     this.#homeIndex = world.random.int(addresses.length);
     this.#memberAt(this.#homeIndex).dial();
     this.#dial = dial;
-    this.#stopFollowing = onChange(configuredAddresses, (newAddresses) => this.#replace(newAddresses));
+    this.#stopFollowing = onChange(configuredAddresses, (newAddresses) => this.#replaceMembers(newAddresses));
   }
 
   /**
    * Applies a changed list of member addresses. An empty list is ignored, because a store always has a
    * member.
    */
-  #replace(addresses: readonly Address[]): void {
+  #replaceMembers(addresses: readonly Address[]): void {
     if (addresses.length === 0) return;
     const [previousMembers, home] = [this.#members, this.#memberAt(this.#homeIndex)];
     const findExisting = ({ host, port }: Address) =>
@@ -167,7 +167,7 @@ export class Members {
 
   /**
    * The member for a request: the leader if it is known. Undefined if there is no
-   * connection yet; then call reach().
+   * connection yet; then call waitForMember().
    */
   pickForRequest(nowMs: number): Member | undefined {
     const leader = this.#leaderName;
@@ -188,7 +188,7 @@ export class Members {
   }
 
   /** Connects until a member is available. Rejects with `timeout` at `untilMs`; nothing was executed then. */
-  async reach(options: {
+  async waitForMember(options: {
     readonly untilMs: number;
     /** Whether the caller has given up. */
     readonly isAborted: () => boolean;
@@ -222,10 +222,10 @@ export class Members {
     }
     if (this.#leaderName !== undefined && member.hasName(this.#leaderName) === true) this.#leaderName = undefined;
     if (this.#memberAt(this.#homeIndex) !== member) return;
-    const responds = store !== undefined;
+    const isResponsive = store !== undefined;
     // During an election no member knows a leader, so stay with a responsive member for a while.
-    if (responds && failingMs < responseTimeoutMs) return;
-    const fallback = responds
+    if (isResponsive && failingMs < responseTimeoutMs) return;
+    const fallback = isResponsive
       ? undefined
       : this.#members.find((other) => other !== member && isUsable(other));
     this.#homeIndex = fallback === undefined ? this.#homeIndex + 1 : this.#members.indexOf(fallback);
@@ -267,16 +267,16 @@ export class Members {
     const leader = forWatch ? undefined : this.#chooseLeader(nowMs);
     if (leader === 'wait') return undefined;
     if (leader !== undefined) return leader;
-    const rotation = this.#members.map((_, offset) => this.#memberAt(this.#homeIndex + offset));
-    const [home] = rotation;
+    const membersFromHome = this.#members.map((_, offset) => this.#memberAt(this.#homeIndex + offset));
+    const [home] = membersFromHome;
     if (home !== undefined && (isUsable(home) || this.#keepConnecting(home, nowMs)))
       return isUsable(home) ? this.#setHome(home, nowMs) : undefined;
     // The home member fails. Use another connected member; if there is none, try the others one at a time.
-    const fallback = rotation.find((member) => isUsable(member));
+    const fallback = membersFromHome.find((member) => isUsable(member));
     if (fallback !== undefined) return this.#setHome(fallback, nowMs);
-    if (rotation.some((member) => member.dialed && this.#keepConnecting(member, nowMs))) return undefined;
-    const undialedMember = rotation.find((member) => !member.dialed);
-    if (undialedMember === undefined) return rotation.find((member) => member.connected);
+    if (membersFromHome.some((member) => member.dialed && this.#keepConnecting(member, nowMs))) return undefined;
+    const undialedMember = membersFromHome.find((member) => !member.dialed);
+    if (undialedMember === undefined) return membersFromHome.find((member) => member.connected);
     this.#keepConnecting(undialedMember, nowMs);
     return undefined;
   }

@@ -1,12 +1,12 @@
 /** Detects a peer that has stopped responding to requests. Times come from a monotonic clock. */
 export class ResponseMonitor {
   /** Pending requests with the times when they were sent, oldest first. */
-  readonly #pending = new Set<{ readonly sinceMs: number }>();
+  readonly #pendingRequests = new Set<{ readonly sinceMs: number }>();
   #respondedAtMs = 0;
 
   /** The number of pending requests. */
   get underWay(): number {
-    return this.#pending.size;
+    return this.#pendingRequests.size;
   }
 
   /**
@@ -14,7 +14,7 @@ export class ResponseMonitor {
    * peer, to this or another request.
    */
   isUnresponsive(nowMs: number, longerThanMs: number): boolean {
-    const [oldestRequest] = this.#pending;
+    const [oldestRequest] = this.#pendingRequests;
     return oldestRequest !== undefined && nowMs - Math.max(oldestRequest.sinceMs, this.#respondedAtMs) > longerThanMs;
   }
 
@@ -24,9 +24,9 @@ export class ResponseMonitor {
    */
   trackRequest(nowMs: number): (respondedAtMs: number | undefined) => void {
     const request = { sinceMs: nowMs };
-    this.#pending.add(request);
+    this.#pendingRequests.add(request);
     return (respondedAtMs) => {
-      this.#pending.delete(request);
+      this.#pendingRequests.delete(request);
       if (respondedAtMs !== undefined) this.#respondedAtMs = respondedAtMs;
     };
   }

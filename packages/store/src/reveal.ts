@@ -36,17 +36,17 @@ export function revealStoreMessage(
       const hasWritten = response.responses.some(
         (result) => result.type === 'put' || (result.type === 'deleteRange' && result.deleted > 0),
       );
-      return { body: readable(response), revisions: hasWritten ? [response.header.revision] : [] };
+      return { body: toReadable(response), revisions: hasWritten ? [response.header.revision] : [] };
     }
     case 'store.range':
-      return { body: readable(decodeRange(payload)) };
+      return { body: toReadable(decodeRange(payload)) };
     case 'store.range reply':
-      return { body: readable(decodeRangeResponse(payload)) };
+      return { body: toReadable(decodeRangeResponse(payload)) };
     case 'store.watch':
-      return { body: readable(decodeWatch(payload)) };
+      return { body: toReadable(decodeWatch(payload)) };
     case 'store.watch reply': {
       const response = decodeWatchResponse(payload);
-      return { body: readable(response), revisions: response.events.map(({ kv }) => kv.modRevision) };
+      return { body: toReadable(response), revisions: response.events.map(({ kv }) => kv.modRevision) };
     }
     case 'store.leaseGrant':
       return { body: decodeLeaseGrant(payload) };
@@ -67,21 +67,21 @@ export function revealStoreMessage(
 
 /** Decodes the result of encodeTxn(), without secrets. */
 export function revealTxn(bytes: Uint8Array): unknown {
-  return readable(decodeTxn(bytes));
+  return toReadable(decodeTxn(bytes));
 }
 
 /** Turns keys into text and values into API objects without secrets. All other bytes are hidden. */
-function readable(part: unknown): unknown {
+function toReadable(part: unknown): unknown {
   if (part instanceof Uint8Array) return hiddenPlaceholder;
   if (Array.isArray(part))
     return [
-      ...part.slice(0, itemsMax).map(readable),
+      ...part.slice(0, itemsMax).map(toReadable),
       ...(part.length > itemsMax ? [`(${part.length - itemsMax} more)`] : []),
     ];
   if (!isRecord(part)) return part;
   const key = part.key instanceof Uint8Array ? decoder.decode(part.key) : '';
   const displayField = (name: string, field: unknown) => {
-    if (!(field instanceof Uint8Array)) return readable(field);
+    if (!(field instanceof Uint8Array)) return toReadable(field);
     if (name === 'key' || name === 'rangeEnd') return decoder.decode(field);
     return name === 'value' ? storedObject(key, field) : hiddenPlaceholder;
   };

@@ -121,8 +121,8 @@ t.test('a lease is granted, renewed, read and revoked with its keys', async (t) 
   await t.rejects(store.leaseGrant({ id, ttl: 60 }), { code: 'leaseExists' });
   await put('/l', 'x', id);
   t.equal((await store.range({ key: toBytes('/l') })).kvs[0]?.lease, id);
-  const renewed = await store.leaseKeepAlive(id);
-  t.strictSame([renewed.id, renewed.ttl], [id, 60]);
+  const renewedLease = await store.leaseKeepAlive(id);
+  t.strictSame([renewedLease.id, renewedLease.ttl], [id, 60]);
   const timeToLive = await store.leaseTimeToLive(id, { keys: true });
   t.strictSame([timeToLive.grantedTtl, timeToLive.keys.map(toText)], [60, ['/l']]);
   t.ok((await store.leaseLeases()).ids.includes(id));
@@ -201,11 +201,11 @@ t.test('a revision that is too large for one response is split into fragments, a
   const watch = store.watch({ key: toBytes('/f/'), rangeEnd: prefixEnd(toBytes('/f/')), fragment: true });
   const responses = watch[Symbol.asyncIterator]();
   const { header } = await nextResponse(responses);
-  const put3 = [1, 2, 3].map(
+  const largePuts = [1, 2, 3].map(
     (n) => ({ type: 'put', key: toBytes(`/f/${n}`), value: Buffer.alloc(450_000, n) }) as const,
   );
-  await store.txn({ compare: [], success: put3, failure: [] });
-  await store.txn({ compare: [], success: put3, failure: [] });
+  await store.txn({ compare: [], success: largePuts, failure: [] });
+  await store.txn({ compare: [], success: largePuts, failure: [] });
   const revisions: number[] = [];
   while (revisions.length < 6) {
     const response = await nextEvents(responses);

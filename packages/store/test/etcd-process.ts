@@ -33,8 +33,8 @@ export interface EtcdClusterOptions {
 export async function startEtcd({ memberCount = 1, tls }: EtcdClusterOptions = {}): Promise<EtcdCluster> {
   const directory = await mkdtemp(join(tmpdir(), 'etcd-'));
   const ports = await findFreePorts(2 * memberCount);
-  const peers = ports.slice(memberCount).map((port) => `http://127.0.0.1:${port}`);
-  const initialCluster = peers.map((url, index) => `m${index}=${url}`).join(',');
+  const peerUrls = ports.slice(memberCount).map((port) => `http://127.0.0.1:${port}`);
+  const initialCluster = peerUrls.map((url, index) => `m${index}=${url}`).join(',');
   const security =
     tls === undefined
       ? []
@@ -46,7 +46,7 @@ export async function startEtcd({ memberCount = 1, tls }: EtcdClusterOptions = {
         ];
   const started = ports.slice(0, memberCount).map((port, index) => {
     const clientUrl = `${tls === undefined ? 'http' : 'https'}://127.0.0.1:${port}`;
-    const peerUrl = peers[index] ?? '';
+    const peerUrl = peerUrls[index] ?? '';
     const args = [
       ['--name', `m${index}`],
       ['--data-dir', join(directory, `m${index}`)],

@@ -25,7 +25,7 @@ function headerAt(revision: number) {
   return { clusterId: '0', memberId: '0', revision, raftTerm: 1 };
 }
 
-function reply(revision: number, fields: Partial<EtcdResponse> = {}): EtcdResponse {
+function watchReply(revision: number, fields: Partial<EtcdResponse> = {}): EtcdResponse {
   return {
     header: headerAt(revision),
     watchId: 0,
@@ -43,12 +43,12 @@ function keyValue(key: string, modRevision: number, version = 1): KeyValue {
   return { key: toBytes(key), value: toBytes(''), createRevision: 1, modRevision, version, lease: 0n };
 }
 
-const put = (key: string, revision: number, version = 1) => ({
+const putEvent = (key: string, revision: number, version = 1) => ({
   type: 'put' as const,
   kv: keyValue(key, revision, version),
   prevKv: undefined,
 });
-const deleteEvent = (key: string, revision: number) => ({ ...put(key, revision, 0), type: 'delete' as const });
+const deleteEvent = (key: string, revision: number) => ({ ...putEvent(key, revision, 0), type: 'delete' as const });
 
 interface StreamScript {
   readonly responses: readonly (EtcdResponse | GrpcError)[];
@@ -117,29 +117,29 @@ const connectionLost = new GrpcError({ code: grpcCodes.unavailable, details: 'th
 const watchAllKeys = { key: toBytes('/'), rangeEnd: prefixEnd(toBytes('/')), startRevision: 5 };
 
 t.test('if a stream breaks between the fragments of a revision, each event is delivered once', async (t) => {
-  const fragmentedEvents = ['a', 'b', 'c', 'd'].map((key) => put(`/${key}`, 6));
+  const fragmentedEvents = ['a', 'b', 'c', 'd'].map((key) => putEvent(`/${key}`, 6));
   const { responses, sent, watch } = scriptedWatch({ ...watchAllKeys, fragment: true }, [
     {
       responses: [
-        reply(9, { created: true }),
-        reply(9, { events: [put('/x', 5), ...fragmentedEvents.slice(0, 1)], fragment: true }),
-        reply(9, { events: fragmentedEvents.slice(1, 2), fragment: true }),
+        watchReply(9, { created: true }),
+        watchReply(9, { events: [putEvent('/x', 5), ...fragmentedEvents.slice(0, 1)], fragment: true }),
+        watchReply(9, { events: fragmentedEvents.slice(1, 2), fragment: true }),
         connectionLost,
       ],
     },
     {
       responses: [
-        reply(9, { created: true }),
-        reply(9, { events: fragmentedEvents.slice(0, 1), fragment: true }),
-        reply(9, { events: fragmentedEvents.slice(1, 3), fragment: true }),
+        watchReply(9, { created: true }),
+        watchReply(9, { events: fragmentedEvents.slice(0, 1), fragment: true }),
+        watchReply(9, { events: fragmentedEvents.slice(1, 3), fragment: true }),
         connectionLost,
       ],
     },
     {
       responses: [
-        reply(9, { created: true }),
-        reply(9, { events: [...fragmentedEvents, put('/y', 7)] }),
-        reply(9, { events: [put('/z', 8)] }),
+        watchReply(9, { created: true }),
+        watchReply(9, { events: [...fragmentedEvents, putEvent('/y', 7)] }),
+        watchReply(9, { events: [putEvent('/z', 8)] }),
       ],
     },
   ]);
@@ -160,7 +160,7 @@ t.test('if a stream breaks between the fragments of a revision, each event is de
 
 t.test('an early progress request is sent once, after the server has created the watch', async (t) => {
   const { responses, sent, watch } = scriptedWatch(watchAllKeys, [
-    { responses: [reply(9, { created: true }), reply(9, { watchId: -1 })] },
+    { responses: [watchReply(9, { created: true }), watchReply(9, { watchId: -1 })] },
   ]);
   watch.requestProgress();
   t.strictSame(await take(responses, 1), ['9: ']);
@@ -204,24 +204,24 @@ t.test('a progress notification from an old etcd is ignored if it overtakes even
     [7, '/a', false],
     [8, '/b', true],
   ]);
-  const progressReply = (revision: number) => reply(revision, { watchId: -1 });
+  const progressReply = (revision: number) => watchReply(revision, { watchId: -1 });
   const { responses, watch } = scriptedWatch(
     watchAllKeys,
     [
       {
         responses: [
-          reply(8, { created: true }),
+          watchReply(8, { created: true }),
           progressReply(4),
           progressReply(5),
-          reply(8, { events: [put('/b', 5), put('/other', 6)] }),
+          watchReply(8, { events: [putEvent('/b', 5), putEvent('/other', 6)] }),
           progressReply(6),
           progressReply(7),
-          reply(8, { events: [deleteEvent('/a', 7)] }),
+          watchReply(8, { events: [deleteEvent('/a', 7)] }),
           progressReply(7),
           progressReply(8),
-          reply(8, { events: [put('/b', 8, 2)] }),
+          watchReply(8, { events: [putEvent('/b', 8, 2)] }),
           progressReply(8),
-          reply(9),
+          watchReply(9),
         ],
       },
     ],
@@ -244,7 +244,7 @@ t.test('a watch ends if the progress of an old server can no longer be checked',
   const compactedServer = { version: '3.5.7', range: () => Promise.reject(storeError('compacted')) };
   const { responses } = scriptedWatch(
     watchAllKeys,
-    [{ responses: [reply(8, { created: true }), reply(8, { watchId: -1 })] }],
+    [{ responses: [watchReply(8, { created: true }), watchReply(8, { watchId: -1 })] }],
     compactedServer,
   );
   await t.rejects(responses.next(), { code: 'compacted', compactRevision: 5 });
@@ -259,8 +259,8 @@ t.test('progress notifications are trusted from etcd 3.4.25 and 3.5.8 on', async
 
 t.test('compaction and denied permission end a watch, but a lost leader does not', async (t) => {
   const cancelScripts = (fields: Partial<EtcdResponse>) => [
-    { responses: [reply(9, { created: true }), reply(9, { canceled: true, ...fields })] },
-    { responses: [reply(9, { created: true }), reply(9, { events: [put('/a', 9)] })] },
+    { responses: [watchReply(9, { created: true }), watchReply(9, { canceled: true, ...fields })] },
+    { responses: [watchReply(9, { created: true }), watchReply(9, { events: [putEvent('/a', 9)] })] },
   ];
   const compactedResponses = scriptedWatch(watchAllKeys, cancelScripts({ compactRevision: 7 })).responses;
   await t.rejects(compactedResponses.next(), { code: 'compacted', compactRevision: 7 });

@@ -7,7 +7,7 @@ const fromHex = (text: string) => Buffer.from(text.replaceAll(' ', ''), 'hex');
 const toBytes = (text: string) => Buffer.from(text);
 
 /** Responses recorded from Debian's etcd 3.4.23: keys foo (with a lease), foo2, foo3, and their events. */
-const recorded: readonly (readonly [Roundtrip, string])[] = [
+const recordedResponses: readonly (readonly [Codec, string])[] = [
   [
     m.rangeResponse,
     [
@@ -77,7 +77,7 @@ const recorded: readonly (readonly [Roundtrip, string])[] = [
   ],
 ];
 
-interface Roundtrip {
+interface Codec {
   decode(bytes: Uint8Array): object;
   encode(value: object): Uint8Array;
 }
@@ -94,7 +94,7 @@ t.test('a range request has the bytes that the protobuf specification prescribes
 });
 
 t.test('a response of etcd 3.4 is decoded, and encoded to the same bytes', async (t) => {
-  for (const [type, recordedHex] of recorded) {
+  for (const [type, recordedHex] of recordedResponses) {
     const decoded = type.decode(fromHex(recordedHex));
     t.equal(hexOf(type.encode(decoded)), recordedHex.replaceAll(' ', ''));
   }

@@ -18,8 +18,8 @@ const port = 2380;
 const hosts = ['a', 'b', 'c'];
 const addressesOf = (hostNames: readonly string[]): readonly Address[] => hostNames.map((host) => ({ host, port }));
 const toBytes = (text: string) => Buffer.from(text);
-const put = { type: 'put', key: toBytes('k'), value: toBytes('v') } as const;
-const writeRequest = { compare: [], success: [put], failure: [] };
+const putOperation = { type: 'put', key: toBytes('k'), value: toBytes('v') } as const;
+const writeRequest = { compare: [], success: [putOperation], failure: [] };
 
 function tlsOf(commonName: string): TlsMaterial {
   return { caPem: '', certPem: '', keyPem: '', identity: { commonName, organizations: [] } };
@@ -136,7 +136,7 @@ async function timed(cluster: FakeCluster, call: () => Promise<unknown>): Promis
   return cluster.simulation.nowMs - sinceMs;
 }
 
-const range = { key: toBytes('k') };
+const rangeRequest = { key: toBytes('k') };
 const seeds = Array.from({ length: 20 }, (_, seed) => seed + 1);
 
 t.test('a client reuses one healthy connection, and clients spread over all members', async (t) => {
@@ -145,10 +145,10 @@ t.test('a client reuses one healthy connection, and clients spread over all memb
     const cluster = new FakeCluster(seed);
     await cluster.run(async () => {
       const store = cluster.connectClient('client');
-      await Promise.all(Array.from({ length: 50 }, () => store.range(range)));
-      const watch = store.watch(range)[Symbol.asyncIterator]();
+      await Promise.all(Array.from({ length: 50 }, () => store.range(rangeRequest)));
+      const watch = store.watch(rangeRequest)[Symbol.asyncIterator]();
       await watch.next();
-      await store.range(range);
+      await store.range(rangeRequest);
       t.equal(cluster.dialedHosts.length, 1);
       t.strictSame(new Set(cluster.servedBy), new Set(cluster.dialedHosts));
       initialMembers.add(cluster.dialedHosts[0] ?? '');
@@ -229,13 +229,13 @@ t.test('when its member dies, a client uses another within two seconds, and watc
     const cluster = new FakeCluster(seed);
     await cluster.run(async () => {
       const store = cluster.connectClient('client');
-      const watch = store.watch({ ...range, startRevision: 1 })[Symbol.asyncIterator]();
+      const watch = store.watch({ ...rangeRequest, startRevision: 1 })[Symbol.asyncIterator]();
       await watch.next();
       const [initialMember = ''] = cluster.servedBy;
       cluster.simulation.crash(initialMember);
       if (cluster.leader === initialMember) cluster.leader = hosts.find((host) => host !== initialMember);
       const nextResponse = watch.next();
-      t.ok((await timed(cluster, () => store.range(range))) < 2_000);
+      t.ok((await timed(cluster, () => store.range(rangeRequest))) < 2_000);
       t.ok((await timed(cluster, () => store.txn(writeRequest))) < 2_000);
       await nextResponse;
       t.not(cluster.servedBy.at(-1), initialMember);
@@ -249,7 +249,7 @@ t.test('a client and its watch fail over when their member is removed from the a
   await cluster.run(async () => {
     const addresses = new LiveValue(addressesOf(['a']));
     const store = cluster.connectClient('client', addresses);
-    const watch = store.watch({ ...range, startRevision: 1 })[Symbol.asyncIterator]();
+    const watch = store.watch({ ...rangeRequest, startRevision: 1 })[Symbol.asyncIterator]();
     await watch.next();
     cluster.leader = 'a';
     const inFlightWrite = store.txn(writeRequest);
@@ -267,12 +267,12 @@ t.test('a client fails over from an unresponsive member within two seconds', asy
     const cluster = new FakeCluster(seed);
     await cluster.run(async () => {
       const store = cluster.connectClient('client');
-      await store.range(range);
+      await store.range(rangeRequest);
       const [initialMember = ''] = cluster.servedBy;
       if (cluster.leader === initialMember) cluster.leader = hosts.find((host) => host !== initialMember);
       cluster.blockLink(initialMember, 'client');
       const inFlightWrite = store.txn(writeRequest).catch((error: unknown) => error);
-      t.ok((await timed(cluster, () => store.range(range))) < 2_000, 'a read is retried on another member');
+      t.ok((await timed(cluster, () => store.range(rangeRequest))) < 2_000, 'a read is retried on another member');
       t.ok((await timed(cluster, () => store.txn(writeRequest))) < 2_000, 'the next write goes elsewhere');
       const error = await inFlightWrite;
       t.ok(
@@ -292,7 +292,7 @@ t.test('a member that is unreachable from the start delays a client by less than
       cluster.blockLink('a', 'client');
       cluster.simulation.crash('b');
       const store = cluster.connectClient('client');
-      t.ok((await timed(cluster, () => store.range(range))) < 2_000);
+      t.ok((await timed(cluster, () => store.range(rangeRequest))) < 2_000);
       t.ok((await timed(cluster, () => store.txn(writeRequest))) < 2_000);
       await store.close();
     });
@@ -323,22 +323,22 @@ t.test('with all members down, calls fail at their deadline, and succeed after a
   const cluster = new FakeCluster(7);
   await cluster.run(async () => {
     const store = cluster.connectClient('client');
-    await store.range(range);
-    const watch = store.watch({ ...range, startRevision: 1 })[Symbol.asyncIterator]();
+    await store.range(rangeRequest);
+    const watch = store.watch({ ...rangeRequest, startRevision: 1 })[Symbol.asyncIterator]();
     await watch.next();
     for (const host of hosts) cluster.simulation.crash(host);
     await t.rejects(store.txn(writeRequest, { deadlineMs: 3_000 }), { code: /timeout|unavailable/ });
     await t.rejects(store.txn(writeRequest, { deadlineMs: 3_000 }), { code: 'timeout', mayHaveExecuted: false });
     const controller = new AbortController();
-    const pending = store.range(range, { signal: controller.signal });
+    const pendingRead = store.range(rangeRequest, { signal: controller.signal });
     controller.abort();
-    await t.rejects(pending, { code: 'timeout' });
+    await t.rejects(pendingRead, { code: 'timeout' });
     const nextResponse = watch.next();
     await cluster.start('c');
     cluster.leader = 'c';
     t.ok((await timed(cluster, () => store.txn(writeRequest))) < 5_000);
     await nextResponse;
     await store.close();
-    await t.rejects(store.range(range), { code: 'unavailable' });
+    await t.rejects(store.range(rangeRequest), { code: 'unavailable' });
   });
 });

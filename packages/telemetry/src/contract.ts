@@ -170,7 +170,7 @@ export interface Span {
 /**
  * Creates a component's spans. Sampling depends on the parent: if it is not sampled, all methods return
  * undefined immediately and allocate nothing. Callers therefore pass constant names and set attributes with
- * `span?.`. root() decides whether a new trace is sampled.
+ * `span?.`. newRootContext() decides whether a new trace is sampled.
  */
 export interface Tracer {
   start(name: string, kind: SpanKind, parent: Traceparent | undefined): Span | undefined;
@@ -192,9 +192,9 @@ export interface Tracer {
     attributes: Readonly<Record<string, AttributeValue>>,
   ): void;
   /** Creates the context of a new trace, which is sampled with the component's ratio. */
-  root(): Traceparent;
+  newRootContext(): Traceparent;
   /**
-   * Like root(), but always sampled. A component that acts on a failure uses this, so that the recovery is
+   * Like newRootContext(), but always sampled. A component that acts on a failure uses this, so that the recovery is
    * always traced.
    */
   sampledRoot(): Traceparent;

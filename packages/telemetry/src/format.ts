@@ -15,22 +15,22 @@ const levelStyles: Readonly<Record<string, { readonly mark: string; readonly col
  * of an error follows on separate lines.
  */
 export function formatLogLine(line: string, options: { readonly colour: boolean }): string {
-  const fields = parse(line);
+  const fields = parseLogLine(line);
   if (fields === undefined) return printable(line.trimEnd());
-  const paint = (colour: number, text: string) =>
+  const colourize = (colour: number, text: string) =>
     options.colour ? `\u001b[${colour}m${text}\u001b[0m` : text;
   const { mark, colour } = levelStyles[String(fields.level)] ?? { mark: '?', colour: 0 };
   const time = String(fields.time).slice(11, 23);
   const extraFields = Object.entries(fields)
     .filter(([name]) => !standardFields.has(name))
-    .map(([name, value]) => `${paint(90, `${printable(name)}=`)}${formatValue(value)}`);
+    .map(([name, value]) => `${colourize(90, `${printable(name)}=`)}${formatValue(value)}`);
   const trace =
-    fields.traceId === undefined ? [] : [paint(90, `trace=${printable(String(fields.traceId).slice(0, 8))}`)];
+    fields.traceId === undefined ? [] : [colourize(90, `trace=${printable(String(fields.traceId).slice(0, 8))}`)];
   const instance = printable(String(fields.instance)).padEnd(20);
   const parts = [
-    paint(90, time),
-    paint(colour, mark),
-    paint(36, instance),
+    colourize(90, time),
+    colourize(colour, mark),
+    colourize(36, instance),
     printable(String(fields.msg ?? '')),
     ...extraFields,
     ...trace,
@@ -38,7 +38,7 @@ export function formatLogLine(line: string, options: { readonly colour: boolean 
   return [parts.join(' '), ...formatErrorLines(fields.error)].join('\n');
 }
 
-function parse(line: string): Record<string, unknown> | undefined {
+function parseLogLine(line: string): Record<string, unknown> | undefined {
   try {
     const value: unknown = JSON.parse(line);
     const isLogRecord = typeof value === 'object' && value !== null && 'instance' in value && 'level' in value;

@@ -9,7 +9,7 @@ export { type OtlpPost, createOtlpClient } from './otlp-client.adapter.js';
 export { exportSpans } from './otlp-exporter.adapter.js';
 export { type ExportSettings, readExportSettings } from './otlp-settings.js';
 export { printable } from './printable.js';
-export { processMetrics } from './process-metrics.adapter.js';
+export { registerProcessMetrics } from './process-metrics.adapter.js';
 export * from './recording.js';
 export { electionKinds, SavedMessages } from './saved-messages.js';
 export * from './steps.js';

@@ -25,7 +25,7 @@ export function createMessageCollector(
   let totalCount = 0;
   const listeners = new Set<MessageListener>();
   const contentListeners = new Set<MessageListener>();
-  const remove = (listener: MessageListener) => {
+  const removeListener = (listener: MessageListener) => {
     listeners.delete(listener);
     contentListeners.delete(listener);
   };
@@ -35,7 +35,7 @@ export function createMessageCollector(
         listener(message, readContent && contentListeners.has(listener) ? readContent : undefined);
       } catch {
         // A listener that throws is removed, so that tracing never affects the component.
-        remove(listener);
+        removeListener(listener);
       }
     }
   };
@@ -43,8 +43,8 @@ export function createMessageCollector(
     watchers: new Set(),
     nowMs: () => clock.nowMs(),
     isCapturing: () => contentListeners.size > 0,
-    record: (received, readContent) => {
-      const message = truncateMessage(received);
+    record: (fullMessage, readContent) => {
+      const message = truncateMessage(fullMessage);
       totalCount += 1;
       recentMessages.add(
         message,
@@ -65,7 +65,7 @@ export function createMessageCollector(
     follow: (listener, options) => {
       listeners.add(listener);
       if (options?.wantsContents === true) contentListeners.add(listener);
-      return () => remove(listener);
+      return () => removeListener(listener);
     },
   };
 }

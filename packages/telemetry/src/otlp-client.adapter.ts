@@ -47,7 +47,7 @@ export function createOtlpClient(options: OtlpClientOptions): OtlpPost {
       return {
         problem: new Error(`HTTP ${response.status}`),
         isRetryable,
-        retryAfterMs: retryAfterMsOf(response),
+        retryAfterMs: parseRetryAfterMs(response),
       };
     } catch (problem) {
       return { problem, isRetryable: true };
@@ -68,7 +68,7 @@ async function readLimitedBody({ body }: Response): Promise<Uint8Array> {
 }
 
 /** Retry-After has seconds or a date. */
-function retryAfterMsOf({ headers }: Response): number | undefined {
+function parseRetryAfterMs({ headers }: Response): number | undefined {
   const value = headers.get('retry-after') ?? '';
   const delayMs = /^\d+$/.test(value) ? Number(value) * 1000 : Date.parse(value) - Date.now();
   return delayMs > 0 ? delayMs : undefined;

@@ -23,7 +23,7 @@ export function readExportSettings(
   log: Logger,
 ): ExportSettings | undefined {
   const readVariable = (name: string) => env[name]?.trim() || undefined;
-  const refuse = (message: string) => void log.error({}, `${message}; ${signal} are not exported`);
+  const logInvalid = (message: string) => void log.error({}, `${message}; ${signal} are not exported`);
   if (readVariable('OTEL_SDK_DISABLED')?.toLowerCase() === 'true') return undefined;
   const prefix = `OTEL_EXPORTER_OTLP_${signal.toUpperCase()}`;
   const selector = `OTEL_${signal.toUpperCase()}_EXPORTER`;
@@ -32,15 +32,15 @@ export function readExportSettings(
   const hasEndpoint = signalEndpoint !== undefined || (signal === 'traces' && baseEndpoint !== undefined);
   const exporters = readVariable(selector)?.toLowerCase() ?? (hasEndpoint ? 'otlp' : 'none');
   if (exporters === 'none') return undefined;
-  if (!exporters.split(/\s*,\s*/).includes('otlp')) return refuse(`${selector} must be otlp or none`);
+  if (!exporters.split(/\s*,\s*/).includes('otlp')) return logInvalid(`${selector} must be otlp or none`);
   const url = signalEndpoint ?? `${(baseEndpoint ?? defaultEndpoint).replace(/\/+$/, '')}/v1/${signal}`;
   // The address is not logged, because it may have a password.
   if (!isHttpUrlWithoutLogin(url))
-    return refuse('the OTLP endpoint must be an http or https URL without a password');
+    return logInvalid('the OTLP endpoint must be an http or https URL without a password');
   const protocol =
     signal === 'traces' ? 'http/json' : (readVariable(`${prefix}_PROTOCOL`)?.toLowerCase() ?? 'http/protobuf');
   if (protocol !== 'http/protobuf' && protocol !== 'http/json')
-    return refuse(`${prefix}_PROTOCOL must be http/protobuf or http/json`);
+    return logInvalid(`${prefix}_PROTOCOL must be http/protobuf or http/json`);
   const variable =
     readVariable(`${prefix}_HEADERS`) === undefined ? 'OTEL_EXPORTER_OTLP_HEADERS' : `${prefix}_HEADERS`;
   return { url, protocol, headers: { variable, value: readVariable(variable) ?? '' } };

@@ -6,11 +6,11 @@ import type { Metrics } from './metrics.js';
  * Adds Prometheus' usual metrics of a process, and percentiles of the event loop's delay since the last read.
  * The first read has no delays, because nothing is measured until then.
  */
-export function processMetrics(metrics: Metrics): { stop(): void } {
+export function registerProcessMetrics(metrics: Metrics): { stop(): void } {
   const eventLoop = new EventLoopLag();
   const gauge = (name: string, help: string) => metrics.gauge(name, help);
   const cpu = metrics.counter('process_cpu_seconds_total', 'User and system CPU time spent in seconds.');
-  const resident = gauge('process_resident_memory_bytes', 'Resident memory size in bytes.');
+  const residentBytes = gauge('process_resident_memory_bytes', 'Resident memory size in bytes.');
   const started = gauge('process_start_time_seconds', 'Start of the process in seconds since the epoch.');
   const heapBytes = gauge('nodejs_heap_size_used_bytes', 'Used memory of the JavaScript heap.');
   const externalBytes = gauge('nodejs_external_memory_bytes', 'Memory of buffers outside of the heap.');
@@ -20,7 +20,7 @@ export function processMetrics(metrics: Metrics): { stop(): void } {
     const { user, system } = process.cpuUsage();
     const memory = process.memoryUsage();
     cpu.set({}, (user + system) / 1e6);
-    resident.set({}, memory.rss);
+    residentBytes.set({}, memory.rss);
     started.set({}, startedSeconds);
     heapBytes.set({}, memory.heapUsed);
     externalBytes.set({}, memory.external);
@@ -42,7 +42,7 @@ function registerLinuxMetrics(metrics: Metrics): void {
   const openFdsMax = metrics.gauge('process_max_fds', 'Limit of open file descriptors.');
   const virtual = metrics.gauge('process_virtual_memory_bytes', 'Size of the address space.');
   const virtualMax = metrics.gauge('process_virtual_memory_max_bytes', 'Limit of the address space.');
-  const received = metrics.counter(
+  const receivedBytes = metrics.counter(
     'process_network_receive_bytes_total',
     'Bytes into the network namespace.',
   );
@@ -64,7 +64,7 @@ function registerLinuxMetrics(metrics: Metrics): void {
     virtual.set({}, Number(readProcRows('status', 'VmSize:')[0]?.[0] ?? 0) * 1024);
     virtualMax.set({}, readLimit('Max address space'));
     const [counterNames = [], counterValues = []] = readProcRows('net/netstat', 'IpExt:');
-    received.set({}, Number(counterValues[counterNames.indexOf('InOctets')] ?? 0));
+    receivedBytes.set({}, Number(counterValues[counterNames.indexOf('InOctets')] ?? 0));
     sent.set({}, Number(counterValues[counterNames.indexOf('OutOctets')] ?? 0));
   });
 }

@@ -46,8 +46,8 @@ export class RecentRecords<T> {
   /** Oldest first. Records that do not contain the text `searchText` may be left out. */
   all(searchText = ''): T[] {
     this.#dropOldPacks();
-    const packed = this.#packs.flatMap(({ unpack }) => unpack(searchText));
-    return [...packed, ...this.#ringRecords()].slice(-this.#countMax);
+    const olderRecords = this.#packs.flatMap(({ unpack }) => unpack(searchText));
+    return [...olderRecords, ...this.#ringRecords()].slice(-this.#countMax);
   }
 
   /**

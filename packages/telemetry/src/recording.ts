@@ -166,7 +166,7 @@ export class RecordingWriter {
   ) {
     this.#write = write;
     this.#bytesMax = options.bytesMax ?? recordingBytesMax;
-    this.#put(toJsonLine({ kubelab: 'recording', version: recordingVersion, ...header }));
+    this.#writeLine(toJsonLine({ kubelab: 'recording', version: recordingVersion, ...header }));
   }
 
   /** Returns false if the entry was omitted, because the recording is full or the line too long. */
@@ -188,7 +188,7 @@ export class RecordingWriter {
       return false;
     }
     this.#lastEntryAtMs = entry.t;
-    this.#put(line);
+    this.#writeLine(line);
     return true;
   }
 
@@ -208,7 +208,7 @@ export class RecordingWriter {
     return this.#isFull;
   }
 
-  #put(line: string): void {
+  #writeLine(line: string): void {
     this.#bytes += this.#encoder.encode(line).byteLength;
     this.#write(line);
   }
@@ -394,14 +394,14 @@ const faultFields: FieldTypes = {
 const shapes: Readonly<Record<EntryKind, { readonly wrong: (value: unknown) => string }>> = {
   message: { wrong: (value) => validateFields(value, messageFields) },
   status: { wrong: (value) => validateList(value, statusFields) },
-  raft: { wrong: (value) => validateList(value, raftFields) || raftDetailsError(value) },
+  raft: { wrong: (value) => validateList(value, raftFields) || validateRaftDetails(value) },
   span: { wrong: (value) => validateFields(value, spanFields) },
   fault: { wrong: (value) => validateFields(value, faultFields) },
   note: { wrong: (value) => (typeof value === 'string' ? '' : ': must be a string') },
 };
 
 /** Checks the optional fields in a list of RaftMemberStatus. */
-function raftDetailsError(members: unknown): string {
+function validateRaftDetails(members: unknown): string {
   for (const [index, { terms, electionTimer }] of (isListOf(members, {}) ? members : []).entries()) {
     const termsError = terms === undefined ? '' : validateList(terms, { index: 'number', term: 'number' });
     if (termsError !== '') return `[${index}].terms${termsError}`;

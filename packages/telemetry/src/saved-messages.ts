@@ -30,8 +30,8 @@ export const electionKinds: ReadonlySet<string> = new Set([
  */
 export class SavedMessages {
   readonly #journal: Journal;
-  readonly #recentMessages = new Ring(lastMessagesMax);
-  readonly #heartbeats = new Ring(lastHeartbeatsMax);
+  readonly #recentMessages = new MessageRing(lastMessagesMax);
+  readonly #heartbeats = new MessageRing(lastHeartbeatsMax);
   /** The latest election message of each kind. */
   readonly #repeats = new Map<string, { readonly record: MessageRecord; readonly count: number }>();
 
@@ -54,11 +54,11 @@ export class SavedMessages {
   }
 
   #addElection(record: MessageRecord): void {
-    const previous = this.#repeats.get(record.kind);
+    const previousRepeat = this.#repeats.get(record.kind);
     const isRepeat =
-      previous?.record.key === record.key && record.timeMs - previous.record.timeMs < repeatWindowMs;
-    if (previous !== undefined && !isRepeat) this.#flushRepeats();
-    const count = isRepeat ? previous.count + 1 : 1;
+      previousRepeat?.record.key === record.key && record.timeMs - previousRepeat.record.timeMs < repeatWindowMs;
+    if (previousRepeat !== undefined && !isRepeat) this.#flushRepeats();
+    const count = isRepeat ? previousRepeat.count + 1 : 1;
     this.#repeats.set(record.kind, { record, count });
     if (count <= repeatsMax) this.#save('elections', record);
   }
@@ -77,7 +77,7 @@ export class SavedMessages {
   }
 }
 
-class Ring {
+class MessageRing {
   readonly #records: MessageRecord[] = [];
   readonly #size: number;
   #nextIndex = 0;

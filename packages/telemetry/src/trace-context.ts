@@ -64,10 +64,10 @@ export function sampledTraceparent(trace: Traceparent): Traceparent {
  * Creates a new trace. Its own id decides whether it is sampled (OpenTelemetry's TraceIdRatioBased), so no
  * additional random number is needed.
  */
-export function rootTraceparent(random: RandomBytes, ratio: number): Traceparent {
+export function rootTraceparent(random: RandomBytes, samplingRatio: number): Traceparent {
   const ids = toHex(random.bytes(24));
   const share = Number.parseInt(ids.slice(19, 32), 16) / 16 ** 13;
-  return `00-${ids.slice(0, 32)}-${ids.slice(32)}-${share < ratio ? '01' : '00'}`;
+  return `00-${ids.slice(0, 32)}-${ids.slice(32)}-${share < samplingRatio ? '01' : '00'}`;
 }
 
 export function traceIdOf(trace: Traceparent | undefined): string | undefined {

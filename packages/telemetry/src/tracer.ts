@@ -50,7 +50,7 @@ export function createTracer(options: TracerOptions): Tracer {
 
 class RingTracer implements Tracer {
   readonly #options: TracerOptions;
-  readonly #ratio: number;
+  readonly #samplingRatio: number;
   readonly #spans: RecentRecords<SpanRecord>;
   readonly #listeners = new Set<(span: SpanRecord) => void>();
   #wallClockOffsetMs: number;
@@ -58,7 +58,7 @@ class RingTracer implements Tracer {
   constructor(options: TracerOptions) {
     const { clock } = options.world;
     this.#options = options;
-    this.#ratio = options.samplingRatio ?? samplingRatioDefault;
+    this.#samplingRatio = options.samplingRatio ?? samplingRatioDefault;
     this.#spans = new RecentRecords({
       countMax: options.spansMax ?? spansMaxDefault,
       bytesMax: spansBytesMax,
@@ -94,8 +94,8 @@ class RingTracer implements Tracer {
     span.end();
   }
 
-  root(): Traceparent {
-    return rootTraceparent(this.#options.world.random, this.#ratio);
+  newRootContext(): Traceparent {
+    return rootTraceparent(this.#options.world.random, this.#samplingRatio);
   }
 
   sampledRoot(): Traceparent {

@@ -4,7 +4,7 @@ import {
   ConnectionJoiner,
   type Hop,
   HopRecorder,
-  remarkOn,
+  explainConnection,
   routeNamesOf,
   systemServices,
 } from '../src/connections/index.js';
@@ -66,8 +66,8 @@ t.test('without a watcher, connections above the rate limit are counted but not 
   for (const outcome of ['refused', 'denied'] as const) {
     for (let count = 0; count < 50; count += 1)
       recorder.start('default/web', 3_000, () => addresses)?.end(outcome);
-    const recorded = telemetry.messages.recent().filter(({ hop }) => hop?.outcome === outcome);
-    t.equal(recorded.length, 20, `${outcome} has its own quota`);
+    const recordedFailures = telemetry.messages.recent().filter(({ hop }) => hop?.outcome === outcome);
+    t.equal(recordedFailures.length, 20, `${outcome} has its own quota`);
   }
 });
 
@@ -104,7 +104,7 @@ t.test(
     const joiner = new ConnectionJoiner();
     joiner.add(hopRecord('a', 'load-balancer', { upstream: 'l:1' }), 0);
     joiner.add(hopRecord('b', 'kube-proxy', { source: 'l:1', startMs: 60_000 }), 0);
-    t.match(takeConnections(joiner, 3_000).map(remarkOn), [/^$/, /the pod is unknown.*nftables/]);
+    t.match(takeConnections(joiner, 3_000).map(explainConnection), [/^$/, /the pod is unknown.*nftables/]);
   },
 );
 

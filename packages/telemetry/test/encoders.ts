@@ -11,11 +11,11 @@ const toBase64: Encoder = (text) => Buffer.from(text).toString('base64');
 const escapeJson: Encoder = (text) => JSON.stringify(text).slice(1, -1);
 const unicode: Encoder = (text) => text.replace(/./gs, (unit) => `\\u${toHex(codePointOf(unit), 4)}`);
 const escapeAsciiJson: Encoder = (text) => escapeJson(text).replace(/[^ -~]/g, unicode);
-const percent: Encoder = (text) => Buffer.from(text).toString('hex').toUpperCase().replace(/../g, '%$&');
+const percentEncode: Encoder = (text) => Buffer.from(text).toString('hex').toUpperCase().replace(/../g, '%$&');
 const url =
   (unsafe: RegExp, space = '%20'): Encoder =>
   (text) =>
-    text.replace(unsafe, (character) => (character === ' ' ? space : percent(character)));
+    text.replace(unsafe, (character) => (character === ' ' ? space : percentEncode(character)));
 const htmlEntities: Readonly<Record<string, string>> = {
   '&': 'amp',
   '<': 'lt',
@@ -24,7 +24,7 @@ const htmlEntities: Readonly<Record<string, string>> = {
   "'": '#x27',
 };
 
-const pythonAscii: Encoder = (text) =>
+const escapePythonAscii: Encoder = (text) =>
   text
     .replace(text.includes('"') ? /[\\']/g : /\\/g, '\\$&')
     .replaceAll('\t', '\\t')
@@ -42,8 +42,8 @@ export const escapingEncoders: Readonly<Record<string, Encoder>> = {
   'python quote': url(/[^\w.~/-]/gu),
   'python quote_plus': url(/[^\w.~-]/gu, '+'),
   'python json.dumps': escapeAsciiJson,
-  'python ascii': pythonAscii,
-  'python bytes': (text) => pythonAscii(toLatin1(text)),
+  'python ascii': escapePythonAscii,
+  'python bytes': (text) => escapePythonAscii(toLatin1(text)),
   'python html.escape': (text) => text.replace(/[&<>"']/g, (character) => `&${htmlEntities[character]};`),
   'python shlex.quote': (text) => text.replaceAll("'", `'"'"'`),
   'java URLEncoder': url(/[^\w.*-]/gu, '+'),
@@ -77,8 +77,8 @@ export const blockEncoders: Readonly<Record<string, Encoder>> = {
 export const characterEncoders: readonly Encoder[] = [
   (character) => character,
   (character) => character.replace(' ', '+'),
-  percent,
-  (character) => percent(character).toLowerCase(),
+  percentEncode,
+  (character) => percentEncode(character).toLowerCase(),
   unicode,
   (character) => `\\u{${toHex(codePointOf(character), 1).toUpperCase()}}`,
   (character) => `&#${codePointOf(character)};`,

@@ -6,20 +6,20 @@ import { blockEncoders, characterEncoders, type Encoder, escapingEncoders } from
 const seeds = Number(process.env.KUBELAB_REDACTION_SEEDS ?? 25);
 /** The characters of generated passwords, including sequences that already look escaped. */
 const alphabet = [...'abcnuxKQZ0123789 \t!"#$%&\'()*+,-./:;<=>?@[\\]^_`{|}~äß€密😀', '%41', '\\n', '&lt;'];
-const redactorOf = (...secretValues: string[]) => createOutputRedactor({ pod: {}, secretValues });
+const createRedactor = (...secretValues: string[]) => createOutputRedactor({ pod: {}, secretValues });
 
 type Choose = <T>(items: readonly T[]) => T;
 
 /** Each printed form of a generated password must disappear completely, and the text around it must stay. */
-function assertMasked(t: Test, print: (password: string, choose: Choose) => readonly string[]): void {
+function assertMasked(t: Test, encodePassword: (password: string, choose: Choose) => readonly string[]): void {
   const failures: object[] = [];
   for (let seed = 1; seed <= seeds; seed += 1) {
     const { random } = createSimulation({ seed });
     const choose: Choose = (items) => items[random.int(items.length)] as (typeof items)[number];
     const characters = Array.from({ length: 4 + random.int(28) }, () => choose(alphabet));
     const password = characters.join('').replace(/^\s|\s$/g, '!');
-    const redact = redactorOf(password);
-    for (const printed of print(password, choose)) {
+    const redact = createRedactor(password);
+    for (const printed of encodePassword(password, choose)) {
       const result = redact(`login «${printed}\u00a0»`);
       if (result !== `login «${hiddenValue}\u00a0»`) failures.push({ seed, password, printed, result });
     }
@@ -93,17 +93,17 @@ t.test('credentials that overlap or contain each other are masked completely', a
     [['production', 'postgres', ''], 'connection postponed', 'connection postponed'],
   ] as const;
   for (const [secrets, text, expected] of examples)
-    t.equal(redactorOf(...secrets)(text), expected.replaceAll('*', hiddenValue), text);
+    t.equal(createRedactor(...secrets)(text), expected.replaceAll('*', hiddenValue), text);
 });
 
 t.test(
   'repetitive text is searched within the step limit, and text beyond the limit is hidden',
   async (t) => {
     for (const piece of ['a', '\\', '%25'])
-      t.equal(redactorOf(piece.repeat(50))(`login ${piece.repeat(2_000)}`), `login ${hiddenValue}`);
-    const quotes = Array.from({ length: 999 }, (_, index) => index.toString(4))
+      t.equal(createRedactor(piece.repeat(50))(`login ${piece.repeat(2_000)}`), `login ${hiddenValue}`);
+    const ambiguousSecret = Array.from({ length: 999 }, (_, index) => index.toString(4))
       .join('')
       .replace(/\d/g, (digit) => '\'"`^'.charAt(Number(digit)));
-    t.equal(redactorOf(quotes)(`login ${quotes.slice(-200)}`), hiddenValue);
+    t.equal(createRedactor(ambiguousSecret)(`login ${ambiguousSecret.slice(-200)}`), hiddenValue);
   },
 );

@@ -91,9 +91,9 @@ function serialize(some: readonly RecordingEntry[], bytesMax?: number): string {
 
 t.test('entries of every kind are read back, even if the text arrives in chunks', async (t) => {
   const text = serialize(entries);
-  const plain: unknown = JSON.parse(JSON.stringify({ header, entries, truncated: false }));
-  t.strictSame(parseRecording(text), plain);
-  t.strictSame(parseRecording(text.trimEnd()), plain, 'the final line feed is optional');
+  const expected: unknown = JSON.parse(JSON.stringify({ header, entries, truncated: false }));
+  t.strictSame(parseRecording(text), expected);
+  t.strictSame(parseRecording(text.trimEnd()), expected, 'the final line feed is optional');
   const reader = new RecordingReader();
   const chunkedEntries = [...text].flatMap((character) => reader.push(character));
   t.strictSame(

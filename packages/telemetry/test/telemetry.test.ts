@@ -107,15 +107,15 @@ t.test('the collector keeps only the beginning of long texts from clients', asyn
 
 t.test('the collector keeps the latest messages, and passes them to all followers', async (t) => {
   const collector = createMessageCollector({ nowMs: () => 0 }, { messagesMax: 3 });
-  const received: number[] = [];
-  const stop = collector.follow(({ timeMs }) => received.push(timeMs));
+  const receivedTimes: number[] = [];
+  const stop = collector.follow(({ timeMs }) => receivedTimes.push(timeMs));
   collector.follow(() => {
     throw new Error('a follower that fails is dropped');
   });
   for (let n = 0; n < 5; n += 1) collector.record(messageAt(n));
   stop();
   collector.record(messageAt(5));
-  t.strictSame(received, [0, 1, 2, 3, 4]);
+  t.strictSame(receivedTimes, [0, 1, 2, 3, 4]);
   t.strictSame(
     collector.recent().map(({ timeMs }) => timeMs),
     [3, 4, 5],

@@ -63,17 +63,17 @@ t.test('spans that are not sampled are neither created nor stored', async (t) =>
 
 t.test('spans keep cause, times, attributes, links and errors', async (t) => {
   const tracer = tracerOf();
-  const root = rootTraceparent(world.random, 1);
-  const span = tracer.adopt('request', 'server', root, undefined);
+  const rootContext = rootTraceparent(world.random, 1);
+  const span = tracer.adopt('request', 'server', rootContext, undefined);
   const child = tracer.start('work', 'internal', span?.traceparent);
   child?.set('url.path', 'x'.repeat(1_000));
   child?.rename('work done');
-  for (let at = 0; at < 50; at += 1) child?.link(childTraceparent(root, world.random));
+  for (let at = 0; at < 50; at += 1) child?.link(childTraceparent(rootContext, world.random));
   child?.end(new Error('it broke'));
   child?.end();
-  tracer.record('disk', root, world.clock.monotonicMs() - 10, { 'raft.index': 3 });
+  tracer.record('disk', rootContext, world.clock.monotonicMs() - 10, { 'raft.index': 3 });
   span?.end();
-  const spans = tracer.spans(root.slice(3, 35));
+  const spans = tracer.spans(rootContext.slice(3, 35));
   t.strictSame(
     spans.map(({ name }) => name),
     ['work done', 'disk', 'request'],
@@ -81,7 +81,7 @@ t.test('spans keep cause, times, attributes, links and errors', async (t) => {
   );
   const [work, diskSpan, request] = spans;
   t.equal(work?.error, 'it broke');
-  t.equal(work?.parentSpanId, root.slice(36, 52));
+  t.equal(work?.parentSpanId, rootContext.slice(36, 52));
   t.equal(String(work?.attributes['url.path']).length, 512, 'texts are bounded');
   t.equal(work?.links.length, 32, 'links are bounded');
   t.equal(request?.parentSpanId, '');
@@ -109,10 +109,10 @@ t.test('setting the wall clock changes only later spans', async (t) => {
   let [nowMs, monotonicMs] = [1_000_000, 50];
   const clock = { nowMs: () => nowMs, monotonicMs: () => monotonicMs };
   const tracer = createTracer({ component: 'x', instance: 'x-0', world: { clock, random: world.random } });
-  const root = rootTraceparent(world.random, 1);
-  tracer.start('before', 'internal', root)?.end();
+  const rootContext = rootTraceparent(world.random, 1);
+  tracer.start('before', 'internal', rootContext)?.end();
   [nowMs, monotonicMs] = [2_000_001, 51];
-  tracer.start('after', 'internal', root)?.end();
+  tracer.start('after', 'internal', rootContext)?.end();
   t.strictSame(
     tracer.spans().map(({ startMs }) => startMs),
     [1_000_000, 2_000_001],
@@ -121,13 +121,13 @@ t.test('setting the wall clock changes only later spans', async (t) => {
 
 t.test('buildTraceTree nests spans under their parents, and lists orphans separately', async (t) => {
   const tracer = tracerOf();
-  const root = rootTraceparent(world.random, 1);
-  const rootSpan = tracer.adopt('root', 'server', root, undefined);
-  const child = tracer.start('child', 'internal', root);
+  const rootContext = rootTraceparent(world.random, 1);
+  const rootSpan = tracer.adopt('root', 'server', rootContext, undefined);
+  const child = tracer.start('child', 'internal', rootContext);
   tracer.start('grandchild', 'internal', child?.traceparent)?.end();
   child?.end();
   rootSpan?.end();
-  tracer.start('lost', 'internal', childTraceparent(root, world.random))?.end();
+  tracer.start('lost', 'internal', childTraceparent(rootContext, world.random))?.end();
   const { roots, orphans } = buildTraceTree([...tracer.spans(), ...tracer.spans()]);
   t.strictSame(
     roots.map(({ span, children }) => [
@@ -170,11 +170,11 @@ t.test('spans are exported by OTLP; spans that the collector rejects are dropped
   const settings = readExportSettings('traces', env, log);
   if (settings === undefined) throw new Error('the export is off');
   const exporter = exportSpans({ ...settings, tracer, log, metrics });
-  const root = rootTraceparent(world.random, 1);
-  const span = tracer.adopt('GET pods', 'server', root, undefined);
+  const rootContext = rootTraceparent(world.random, 1);
+  const span = tracer.adopt('GET pods', 'server', rootContext, undefined);
   span?.set('http.response.status_code', 500);
   span?.set('took', 1.5);
-  span?.link(root);
+  span?.link(rootContext);
   span?.end('HTTP 500');
   await exporter.stop();
   t.equal(exporter.dropped, 0);
@@ -184,28 +184,28 @@ t.test('spans are exported by OTLP; spans that the collector rejects are dropped
   const [resource] = sent.resourceSpans;
   t.match(JSON.stringify(resource.resource), '"service.name","value":{"stringValue":"tester"}');
   const [exportedSpan] = resource.scopeSpans[0].spans;
-  t.match(exportedSpan, { traceId: root.slice(3, 35), spanId: root.slice(36, 52), kind: 2, status: { code: 2 } });
+  t.match(exportedSpan, { traceId: rootContext.slice(3, 35), spanId: rootContext.slice(36, 52), kind: 2, status: { code: 2 } });
   t.match(exportedSpan.startTimeUnixNano, /^\d{19}$/);
   t.match(JSON.stringify(exportedSpan.attributes), '{"intValue":"500"}');
   t.match(JSON.stringify(exportedSpan.attributes), '{"doubleValue":1.5}');
-  t.equal(exportedSpan.links[0].spanId, root.slice(36, 52));
+  t.equal(exportedSpan.links[0].spanId, rootContext.slice(36, 52));
 
   statusCode = 503;
   const failingExporter = exportSpans({ ...settings, tracer, log, metrics });
-  tracer.adopt('GET', 'server', root, undefined)?.end();
+  tracer.adopt('GET', 'server', rootContext, undefined)?.end();
   await failingExporter.stop();
   t.equal(failingExporter.dropped, 1);
   t.match(metrics.text(), /^otel_sdk_exporter_span_exported_total\{error_type=""\} 1$/m);
   t.match(metrics.text(), /^otel_sdk_exporter_span_exported_total\{error_type="not_taken"\} 1$/m);
 
-  const retrying = exportSpans({ ...settings, tracer, log, metrics });
-  tracer.adopt('retried', 'server', root, undefined)?.end();
+  const retryingExporter = exportSpans({ ...settings, tracer, log, metrics });
+  tracer.adopt('retried', 'server', rootContext, undefined)?.end();
   await new Promise((resolve) =>
     server.once('request', (_request, response) => response.on('finish', resolve)),
   );
   statusCode = 200;
-  await retrying.stop();
-  t.strictSame([retrying.dropped, bodies.filter((body) => body.includes('retried')).length], [0, 2]);
+  await retryingExporter.stop();
+  t.strictSame([retryingExporter.dropped, bodies.filter((body) => body.includes('retried')).length], [0, 2]);
 });
 
 t.test("OpenTelemetry's variables select the endpoint of traces, or turn the export off", async (t) => {

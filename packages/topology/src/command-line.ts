@@ -20,13 +20,13 @@ export interface ClusterLayout {
   containerIp(instance: Instance): string | undefined;
   dataDirectory(instance: Instance): string;
   /** The folder of certificates and keys. */
-  readonly pki: string;
+  readonly pkiDirectory: string;
   /**
    * Selects how the flags in `peerFlagNames` are passed. Default: `flags`, the command line alone. With
    * `file`, these flags appear only in the instance's peers file (`peersFileOf`), so its command line stays
    * the same when instances are added or removed.
    */
-  readonly peersIn?: 'flags' | 'flagsAndFile' | 'file';
+  readonly peerFlagsMode?: 'flags' | 'flagsAndFile' | 'file';
 }
 
 type Flag = [name: string, value: string | true];
@@ -37,12 +37,12 @@ type Flag = [name: string, value: string | true];
  */
 export function flagsOf(layout: ClusterLayout, instance: Instance): Flag[] {
   const flags = allFlagsOf(layout, instance);
-  return layout.peersIn === 'file' ? flags.filter(([flag]) => !peerFlagNames.includes(flag)) : flags;
+  return layout.peerFlagsMode === 'file' ? flags.filter(([flag]) => !peerFlagNames.includes(flag)) : flags;
 }
 
 function allFlagsOf(layout: ClusterLayout, instance: Instance): Flag[] {
   const { name, description } = instance;
-  const { peersIn = 'flags' } = layout;
+  const { peerFlagsMode = 'flags' } = layout;
   const site = siteOf(layout, instance);
   const flags: Flags = {
     name,
@@ -50,7 +50,7 @@ function allFlagsOf(layout: ClusterLayout, instance: Instance): Flag[] {
     'ca-file': site.keyFile('ca.crt'),
     'cert-file': site.keyFile(`${name}.crt`),
     'key-file': site.keyFile(`${name}.key`),
-    'peers-file': peersIn === 'flags' ? undefined : site.keyFile(peersFileOf(name)),
+    'peers-file': peerFlagsMode === 'flags' ? undefined : site.keyFile(peersFileOf(name)),
     ...description.flags(site),
   };
   return Object.entries(flags).flatMap(([flag, value]) => (value === undefined ? [] : [[flag, value]]));
@@ -72,7 +72,7 @@ export const peerFlagNames: readonly string[] = [
 ];
 
 /**
- * Returns the name of an instance's peers file. The file is in the `pki` folder and has the current values of
+ * Returns the name of an instance's peers file. The file is in the `pkiDirectory` folder and has the current values of
  * `peerFlagNames`.
  */
 export const peersFileOf = (name: string): string => `${name}.peers.json`;
@@ -83,14 +83,14 @@ export function peerFlagsOf(layout: ClusterLayout, instance: Instance): Record<s
 }
 
 /** Returns the bundled program of a kind, relative to the project's root. */
-export function programOf(kind: string): string {
+export function programPathOf(kind: string): string {
   return `dist/${kind}.mjs`;
 }
 
 function siteOf(layout: ClusterLayout, instance: Instance): Site {
   const { topology, network, settings } = layout;
   const instances = instancesOf(topology);
-  const peer = (other: Instance, port: string): Peer => ({
+  const toPeer = (other: Instance, port: string): Peer => ({
     name: other.name,
     kind: other.description.kind,
     address: layout.address(other, port),
@@ -109,12 +109,12 @@ function siteOf(layout: ClusterLayout, instance: Instance): Site {
     dataDirectory: layout.dataDirectory(instance),
     listenAddress: (port) => layout.listen(instance, port),
     advertisedAddress: (port) => layout.advertised(instance, port),
-    published: (port) => layout.published?.(port) ?? `127.0.0.1:${port}`,
+    publishedAddress: (port) => layout.published?.(port) ?? `127.0.0.1:${port}`,
     peers: (kind, port = 'wire') =>
       instances
         .filter((other) => other.description.kind === kind && isActivePeer(other))
-        .map((other) => peer(other, port)),
-    otherInstances: () => instances.filter(({ name }) => name !== instance.name).map((other) => peer(other, 'wire')),
-    keyFile: (name) => `${layout.pki}/${name}`,
+        .map((other) => toPeer(other, port)),
+    otherInstances: () => instances.filter(({ name }) => name !== instance.name).map((other) => toPeer(other, 'wire')),
+    keyFile: (name) => `${layout.pkiDirectory}/${name}`,
   };
 }

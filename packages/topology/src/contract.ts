@@ -42,7 +42,7 @@ export interface ComponentDescription<Kind extends string = string> {
   readonly process?: ProcessSettings;
   readonly container: Container;
   /** How the component appears in the dashboard and the terminal. */
-  readonly page: Appearance;
+  readonly appearance: Appearance;
 }
 
 /** The shape of a cluster: how many instances of each component it has, and their settings. */
@@ -159,8 +159,8 @@ export interface Site {
   listenAddress(port: string): string;
   /** Returns the IP:PORT at which other components reach the instance's named port. */
   advertisedAddress(port: string): string;
-  /** Returns the HOST:PORT on the user's machine for a port in the container's `publishes`. */
-  published(port: number): string;
+  /** Returns the HOST:PORT on the user's machine for a port in the container's `publishedPorts`. */
+  publishedAddress(port: number): string;
   /** The address of its container. Undefined for a process. */
   readonly containerIp: string | undefined;
   /**
@@ -229,7 +229,7 @@ export interface Settings {
   /** The folder of disks, which all nodes and cloud-controller-managers share. Swarm has none. */
   readonly diskDirectory?: string | undefined;
   /** The address at which kube-proxies that share a network coordinate with each other. */
-  readonly proxyMeeting?: string | undefined;
+  readonly proxyCoordinationAddress?: string | undefined;
   /** The supervisor that kills and pauses processes on behalf of chaos-0. */
   readonly supervisor?: string | undefined;
   /** The supervisor of docker compose. Only history-0 calls it. */
@@ -284,7 +284,7 @@ export interface Container {
   /** The container has a volume of the same name, for `Site.dataDirectory`. */
   readonly hasDataVolume?: true;
   /** Ports besides `ports` that docker compose publishes on 127.0.0.1, under the same port numbers. */
-  readonly publishes?: (topology: Topology) => readonly PortRange[];
+  readonly publishedPorts?: (topology: Topology) => readonly PortRange[];
   /** The capabilities of Linux that it needs. Default: none. */
   readonly capabilities?: readonly string[];
   /** Variables of the user that docker compose passes on to this kind only. */

@@ -60,7 +60,7 @@ interface EntryResource {
 }
 
 /** Keeps one object for each entry of a record that may change, such as a connection for each component. */
-export class PerEntry<V, T extends EntryResource> {
+export class ResourceMap<V, T extends EntryResource> {
   readonly #create: (name: string, value: V) => T;
   #cache = new Map<string, { readonly text: string; readonly made: T }>();
   /** Stops reacting to changes of the record. The caller must still close the existing objects. */

@@ -5,7 +5,7 @@ import { limits } from './limits.js';
 import { type FrameLabel, labelOf, responseLabel, Session } from './session.js';
 import { type StreamEnd, streamPort } from './stream.js';
 
-interface Pending {
+interface PendingCall {
   readonly method: string;
   readonly message: Message;
   readonly label: FrameLabel;
@@ -15,13 +15,13 @@ interface Pending {
   sentOn: { readonly session: ClientSession; readonly id: number } | undefined;
 }
 
-export interface PendingRequest extends Pending {
+export interface PendingRequest extends PendingCall {
   readonly resolve: (message: Message) => void;
   /** Also removes the abort listener. */
   readonly reject: (error: WireError) => void;
 }
 
-export interface PendingStream extends Pending {
+export interface PendingStream extends PendingCall {
   /** The client's end of the stream. */
   readonly end: StreamEnd;
 }
@@ -48,7 +48,7 @@ export class ClientSession {
   readonly #requests = new Map<number, PendingRequest>();
   readonly #streams = new Map<number, PendingStream>();
   #nextId = 1;
-  #retiring = false;
+  #isRetiring = false;
   #sendsDatagrams = false;
 
   constructor(
@@ -67,7 +67,7 @@ export class ClientSession {
       sweep: (nowMs) => this.#expireDeadlines(nowMs),
       contentOf: (frame) => ('method' in frame ? options.reveal?.(frame.method, frame.message) : undefined),
       silenceMaxMs: options.silenceMaxMs,
-      quietMs: () => this.#quietMs(),
+      quietMs: () => this.#pingAfterMs(),
     });
   }
 
@@ -75,8 +75,8 @@ export class ClientSession {
     return this.#session.peerName;
   }
 
-  get retiring(): boolean {
-    return this.#retiring;
+  get isRetiring(): boolean {
+    return this.#isRetiring;
   }
 
   /** Whether the connection has closed. */
@@ -134,7 +134,7 @@ export class ClientSession {
     }
   }
 
-  #quietMs(): number {
+  #pingAfterMs(): number {
     if (this.inFlightCount > 0) return limits.quietMs;
     return this.#sendsDatagrams ? limits.datagramQuietMs : limits.idleQuietMs;
   }
@@ -164,7 +164,7 @@ export class ClientSession {
 
   /** Closes the connection as soon as nothing is in progress. */
   retire(): void {
-    this.#retiring = true;
+    this.#isRetiring = true;
     this.#retireIfIdle();
   }
 
@@ -173,7 +173,7 @@ export class ClientSession {
   }
 
   #retireIfIdle(): void {
-    if (this.#retiring && this.inFlightCount === 0) this.close(1000, 'done');
+    if (this.#isRetiring && this.inFlightCount === 0) this.close(1000, 'done');
   }
 
   #onFrame(frame: Frame): void {
@@ -187,7 +187,7 @@ export class ClientSession {
         // The stream has ended on this side, but the server does not know yet.
         if (stream === undefined) return;
         const { message, trace } = frame;
-        this.#session.received(frame, labelOf(this.#describe, stream.method, message, trace));
+        this.#session.reportReceived(frame, labelOf(this.#describe, stream.method, message, trace));
         stream.end.receive(message, trace);
         break;
       }
@@ -215,7 +215,7 @@ export class ClientSession {
     pending.sentOn = undefined;
     const { label } = pending;
     const outcome = frame.type === 'response' ? 'ok' : frame.error.code;
-    this.#session.received(frame, responseLabel(label, outcome));
+    this.#session.reportReceived(frame, responseLabel(label, outcome));
     if (frame.type === 'response') pending.resolve(frame.message);
     else pending.reject(frame.error);
     this.#retireIfIdle();

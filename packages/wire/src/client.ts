@@ -108,7 +108,7 @@ class Client implements WireClient {
       if (admissionError !== undefined) return reject(admissionError);
       const label = labelOf(this.#options.describe, method, message, trace);
       const deadlineAtMs = this.#deadlineAtMs(options);
-      const pending: PendingRequest = {
+      const pendingCall: PendingRequest = {
         method,
         message,
         label,
@@ -117,7 +117,7 @@ class Client implements WireClient {
         resolve,
         reject,
       };
-      return this.#send(signal === undefined ? pending : this.#withAbortSignal(pending, signal));
+      return this.#send(signal === undefined ? pendingCall : this.#withAbortSignal(pendingCall, signal));
     });
   }
 
@@ -126,17 +126,17 @@ class Client implements WireClient {
     const abort = () => end.fail(canceledError());
     const end: StreamEnd = new StreamEnd(() => {
       signal?.removeEventListener('abort', abort);
-      this.#queuedCalls.delete(pending);
-      pending.sentOn?.session.forgetStream(pending.sentOn.id);
+      this.#queuedCalls.delete(pendingCall);
+      pendingCall.sentOn?.session.forgetStream(pendingCall.sentOn.id);
     });
     const label = labelOf(this.#options.describe, method, message, trace);
     const deadlineAtMs = this.#deadlineAtMs(options);
-    const pending: PendingStream = { method, message, label, deadlineAtMs, sentOn: undefined, end };
+    const pendingCall: PendingStream = { method, message, label, deadlineAtMs, sentOn: undefined, end };
     const admissionError = this.#admissionError(signal);
     if (admissionError !== undefined) end.failLocally(admissionError);
     else {
       signal?.addEventListener('abort', abort, { once: true });
-      this.#send(pending);
+      this.#send(pendingCall);
     }
     return end;
   }
@@ -159,7 +159,7 @@ class Client implements WireClient {
     this.#queueSweepTimer?.cancel();
     this.#dialController?.abort();
     const closedError = new WireError('canceled', 'the client was closed');
-    for (const pending of this.#queuedCalls) failPending(pending, closedError);
+    for (const pendingCall of this.#queuedCalls) failPending(pendingCall, closedError);
     this.#queuedCalls.clear();
     for (const session of [...this.#openSessions]) session.close(1000, 'done');
     return Promise.resolve();
@@ -178,29 +178,29 @@ class Client implements WireClient {
     return this.#context.world.clock.monotonicMs() + (options.deadlineMs ?? limits.requestDeadlineMs);
   }
 
-  #send(pending: PendingRequest | PendingStream): void {
+  #send(pendingCall: PendingRequest | PendingStream): void {
     if (this.#session !== undefined) {
-      this.#session.send(pending);
+      this.#session.send(pendingCall);
       return;
     }
-    this.#queuedCalls.add(pending);
+    this.#queuedCalls.add(pendingCall);
     this.#queueSweepTimer ??= this.#context.world.timers.setInterval(
       () => this.#sweepWaiting(),
       limits.sweepIntervalMs,
     );
   }
 
-  #withAbortSignal(pending: PendingRequest, signal: AbortSignal): PendingRequest {
+  #withAbortSignal(pendingCall: PendingRequest, signal: AbortSignal): PendingRequest {
     const settled = () => signal.removeEventListener('abort', abort);
     const abortableRequest: PendingRequest = {
-      ...pending,
+      ...pendingCall,
       resolve: (response) => {
         settled();
-        pending.resolve(response);
+        pendingCall.resolve(response);
       },
       reject: (error) => {
         settled();
-        pending.reject(error);
+        pendingCall.reject(error);
       },
     };
     const abort = () => this.#cancelRequest(abortableRequest);
@@ -208,10 +208,10 @@ class Client implements WireClient {
     return abortableRequest;
   }
 
-  #cancelRequest(pending: PendingRequest): void {
-    this.#queuedCalls.delete(pending);
-    pending.sentOn?.session.cancel(pending.sentOn.id);
-    failPending(pending, canceledError());
+  #cancelRequest(pendingCall: PendingRequest): void {
+    this.#queuedCalls.delete(pendingCall);
+    pendingCall.sentOn?.session.cancel(pendingCall.sentOn.id);
+    failPending(pendingCall, canceledError());
   }
 
   /* ------------------------------------------------------------ connection */
@@ -233,12 +233,12 @@ class Client implements WireClient {
         timeoutMs: this.#options.connectTimeoutMs ?? limits.connectTimeoutMs,
         signal: controller.signal,
       };
-      const reached = this.#options.overlapsAttempts
+      const dialResult = this.#options.overlapsAttempts
         ? await raceConnections(world, [...new Set([address, ...addresses])], options)
         : { address, connection: await world.network.connect({ address, ...options }) };
-      this.#address = reached.address;
+      this.#address = dialResult.address;
       this.dialError = undefined;
-      this.#startSession(reached.connection);
+      this.#startSession(dialResult.connection);
     } catch (error) {
       if (!(error instanceof NetworkError)) throw error;
       this.dialError = error.code;
@@ -303,10 +303,10 @@ class Client implements WireClient {
     this.#queueSweepTimer?.cancel();
     this.#queueSweepTimer = undefined;
     this.#options.onOpen?.();
-    for (const pending of this.#queuedCalls) {
+    for (const pendingCall of this.#queuedCalls) {
       if (session.isClosed) return; // The remaining calls wait for the next connection.
-      this.#queuedCalls.delete(pending);
-      session.send(pending);
+      this.#queuedCalls.delete(pendingCall);
+      session.send(pendingCall);
     }
   }
 
@@ -350,7 +350,7 @@ class Client implements WireClient {
 
   #onDisconnected(session: ClientSession, reason: string, openedAtMs: number): void {
     this.#openSessions.delete(session);
-    const wasRetired = this.#session !== session && session.retiring;
+    const wasRetired = this.#session !== session && session.isRetiring;
     if (this.#session === session) {
       this.#session = undefined;
       const isUnresponsive = session.silentMs >= limits.silenceMaxMs;
@@ -372,10 +372,10 @@ class Client implements WireClient {
   #sweepWaiting(): void {
     const nowMs = this.#context.world.clock.monotonicMs();
     const text = `${this.#options.to} cannot be reached: ${this.#lastFailure}`;
-    for (const pending of this.#queuedCalls) {
-      if (pending.deadlineAtMs > nowMs) continue;
-      this.#queuedCalls.delete(pending);
-      failPending(pending, new WireError('unavailable', text, { retryable: true }));
+    for (const pendingCall of this.#queuedCalls) {
+      if (pendingCall.deadlineAtMs > nowMs) continue;
+      this.#queuedCalls.delete(pendingCall);
+      failPending(pendingCall, new WireError('unavailable', text, { retryable: true }));
     }
     if (this.#queuedCalls.size > 0) return;
     this.#queueSweepTimer?.cancel();

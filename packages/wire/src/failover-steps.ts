@@ -2,7 +2,7 @@ import { failureCauseOf, type Subject, formatSeconds, type Telemetry } from '@ku
 import type { ConnectionLoss } from './contract.js';
 import { limits } from './limits.js';
 
-const reasons: Readonly<Record<ConnectionLoss, string>> = {
+const lossDescriptions: Readonly<Record<ConnectionLoss, string>> = {
   cut: 'the connection closed',
   silent: 'it does not respond to pings',
   leaving: 'it is shutting down',
@@ -35,7 +35,7 @@ export class FailoverSteps {
       subject: this.#subject,
       // The etcd client fails over long before it closes an unresponsive connection, so its step only says
       // that the old connection closed.
-      text: `${loss === 'silent' && !this.#failsOverImmediately ? 'closes its old connection to' : 'loses'} ${server}: ${reasons[loss]}`,
+      text: `${loss === 'silent' && !this.#failsOverImmediately ? 'closes its old connection to' : 'loses'} ${server}: ${lossDescriptions[loss]}`,
       causes: [{ ...failureCauseOf(server), inferred: loss === 'silent' ? true : undefined }],
       wait:
         loss === 'silent'
@@ -46,7 +46,7 @@ export class FailoverSteps {
   }
 
   /** Records the reconnection or failover. Does nothing if no server has been lost. */
-  reached(server: string | undefined): void {
+  recordRecovery(server: string | undefined): void {
     if (this.#lostServer === undefined || server === undefined) return;
     const text = server === this.#lostServer ? `reconnects to ${server}` : `switches to ${server}`;
     this.#lostServer = undefined;

@@ -12,14 +12,14 @@ export async function raceConnections(
   addresses: readonly Address[],
   options: Omit<ConnectOptions, 'address'>,
 ): Promise<{ readonly address: Address; readonly connection: Connection }> {
-  const pending = new Set<AbortController>();
+  const pendingAttempts = new Set<AbortController>();
   const cancelPending = () => {
-    for (const controller of pending) controller.abort();
+    for (const controller of pendingAttempts) controller.abort();
   };
   options.signal?.addEventListener('abort', cancelPending, { once: true });
   const attempts = addresses.map(async (address, index) => {
     const controller = new AbortController();
-    pending.add(controller);
+    pendingAttempts.add(controller);
     if (index > 0) await timers.sleep(index * staggerMs, controller.signal);
     const connection = await network.connect({ ...options, address, signal: controller.signal });
     // Another attempt has won, or the caller has given up, so this connection is not needed.
@@ -27,7 +27,7 @@ export async function raceConnections(
       connection.start({ message: () => {}, drain: () => {}, close: () => {} });
       connection.close(1000, 'done');
     }
-    pending.delete(controller);
+    pendingAttempts.delete(controller);
     cancelPending();
     return { address, connection };
   });

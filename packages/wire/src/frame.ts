@@ -236,13 +236,13 @@ function carriesHead(frame: Frame): boolean {
 
 /** An empty head means null, which is the most common value. */
 function encodeHead(frame: Frame): Uint8Array {
-  if ('message' in frame) return frame.message.head === null ? noHead : pack(frame.message.head);
+  if ('message' in frame) return frame.message.head === null ? noHead : packHead(frame.message.head);
   if (!('error' in frame)) return noHead;
   const { code, message, retryable, mayHaveExecuted, details } = frame.error;
-  return pack([code, message, retryable, mayHaveExecuted, details]);
+  return packHead([code, message, retryable, mayHaveExecuted, details]);
 }
 
-function pack(value: unknown): Uint8Array {
+function packHead(value: unknown): Uint8Array {
   try {
     return packr.pack(value);
   } catch (error) {
@@ -296,7 +296,7 @@ class FrameReader extends ByteReader {
   /** `previousFrame`: the previous frame of the same message. */
   readFrame(previousFrame: Frame | undefined): Frame {
     const code = this.u8();
-    if (code === repeatCode) return this.#repeated(previousFrame);
+    if (code === repeatCode) return this.#readRepeatFrame(previousFrame);
     const type = types[code];
     switch (type) {
       case 'request':
@@ -329,7 +329,7 @@ class FrameReader extends ByteReader {
   }
 
   /** Returns the same message object, so that receivers need to decode its payload only once. */
-  #repeated(previousFrame: Frame | undefined): Frame {
+  #readRepeatFrame(previousFrame: Frame | undefined): Frame {
     if (previousFrame?.type !== 'streamMessage') throw new ProtocolError('nothing to repeat');
     const { type, message, trace } = previousFrame;
     return this.#requireEnd({ type, id: this.uint(), message, trace });

@@ -84,14 +84,14 @@ export class KeepAlive {
   #check(): void {
     const nowMs = this.#world.clock.monotonicMs();
     if (this.#missedChecks === undefined) {
-      const quietInMs = this.#lastReceivedAtMs + this.#handlers.quietMs() - nowMs;
-      const responseDueMs = (this.#expectingSinceMs ?? Number.POSITIVE_INFINITY) + limits.pingIntervalMs;
-      if (quietInMs > alignMs && nowMs < responseDueMs) {
-        this.#scheduleCheck(Math.min(this.#alignDelay(quietInMs), Math.max(1, responseDueMs - nowMs)));
+      const untilPingMs = this.#lastReceivedAtMs + this.#handlers.quietMs() - nowMs;
+      const responseDueAtMs = (this.#expectingSinceMs ?? Number.POSITIVE_INFINITY) + limits.pingIntervalMs;
+      if (untilPingMs > alignMs && nowMs < responseDueAtMs) {
+        this.#scheduleCheck(Math.min(this.#alignDelay(untilPingMs), Math.max(1, responseDueAtMs - nowMs)));
         return;
       }
       // An overdue response already counts as silence.
-      this.#missedChecks = nowMs >= responseDueMs ? 1 : 0;
+      this.#missedChecks = nowMs >= responseDueAtMs ? 1 : 0;
       this.#handlers.sendPing();
     } else {
       this.#missedChecks += 1;

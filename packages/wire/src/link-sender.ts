@@ -101,7 +101,7 @@ export class LinkSender {
 
   #enqueue(parts: readonly Uint8Array[], fault: LinkFault | undefined, exchangeId: number | undefined): void {
     const isKindSpecific = fault?.kinds !== undefined;
-    const predecessor = this.#delayedFrames.findLast((queued) => !queued.delaysOnlyItsExchange || queued.exchangeId === exchangeId);
+    const predecessor = this.#delayedFrames.findLast((queuedFrame) => !queuedFrame.delaysOnlyItsExchange || queuedFrame.exchangeId === exchangeId);
     if (fault === undefined && predecessor === undefined) {
       this.#connection.send(parts);
       return;
@@ -119,7 +119,7 @@ export class LinkSender {
       exchangeId,
       delaysOnlyItsExchange: fault === undefined ? predecessor?.delaysOnlyItsExchange === true : isKindSpecific,
     };
-    const insertIndex = this.#delayedFrames.findLastIndex((queued) => queued.releaseAtMs <= releaseAtMs) + 1;
+    const insertIndex = this.#delayedFrames.findLastIndex((queuedFrame) => queuedFrame.releaseAtMs <= releaseAtMs) + 1;
     this.#delayedFrames.splice(insertIndex, 0, delayedFrame);
     this.#delayedBytes += bytes;
     if (insertIndex === 0) this.#scheduleRelease(releaseAtMs);
@@ -128,10 +128,10 @@ export class LinkSender {
   #scheduleRelease(atMs: number): void {
     this.#timer?.cancel();
     const delayMs = Math.max(0, atMs - this.#world.clock.monotonicMs());
-    this.#timer = this.#world.timers.setTimeout(() => this.#release(), delayMs);
+    this.#timer = this.#world.timers.setTimeout(() => this.#sendDueFrames(), delayMs);
   }
 
-  #release(): void {
+  #sendDueFrames(): void {
     const nowMs = this.#world.clock.monotonicMs();
     let dueCount = 0;
     for (const { parts, bytes, releaseAtMs } of this.#delayedFrames) {
@@ -168,10 +168,10 @@ export class LinkSender {
   #transmitMs(fault: LinkFault | undefined, bytes: number): number;
   #transmitMs(fault: LinkFault | undefined, bytes: number, limitMs: number): number | undefined;
   #transmitMs(fault: LinkFault | undefined, bytes: number, limitMs = Infinity): number | undefined {
-    const rate = fault?.bandwidthBytesPerSecond;
-    if (rate === undefined) return 0;
+    const bytesPerSecond = fault?.bandwidthBytesPerSecond;
+    if (bytesPerSecond === undefined) return 0;
     const nowMs = this.#world.clock.monotonicMs();
-    const freeAtMs = Math.max(nowMs, this.#linkFreeAtMs) + (bytes * 1_000) / rate;
+    const freeAtMs = Math.max(nowMs, this.#linkFreeAtMs) + (bytes * 1_000) / bytesPerSecond;
     if (freeAtMs - nowMs > limitMs) return undefined;
     this.#linkFreeAtMs = freeAtMs;
     return freeAtMs - nowMs;

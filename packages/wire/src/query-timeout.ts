@@ -23,7 +23,7 @@ export interface Timeout {
  * get: with twelve runnable processes on two CPUs, six seconds count as one. The load average would lag by a
  * minute, so each tick reads the current number of runnable processes.
  */
-export class ResponseTime {
+export class LoadAdjustedTimer {
   readonly #world: QueryWorld;
   readonly #observedTime: ObservedTime;
   readonly #startedAtMs: number;
@@ -62,7 +62,7 @@ export async function withQueryTimeout<T>(
   timeoutMs: number = queryTimeoutMs,
 ): Promise<{ readonly value: T } | Timeout> {
   const controller = new AbortController();
-  const timer = new ResponseTime(world);
+  const timer = new LoadAdjustedTimer(world);
   const waitForTimeout = async () => {
     for (let countedMs = 0; countedMs < timeoutMs && !controller.signal.aborted; ) countedMs = await timer.tick();
     return timer.timeout();
@@ -85,10 +85,10 @@ interface LoadSample {
 const samples = new WeakMap<World['disk'], LoadSample>();
 
 function currentSlowdown({ clock, disk }: QueryWorld): Promise<number> {
-  const previous = samples.get(disk);
+  const previousSample = samples.get(disk);
   const sampledAtMs = clock.monotonicMs();
-  if (previous !== undefined && sampledAtMs - previous.sampledAtMs < tickMs) return previous.slowdown;
-  const cpus = previous?.cpus ?? readProc(disk, 'stat').then((text) => text.match(/^cpu\d/gm)?.length ?? 0);
+  if (previousSample !== undefined && sampledAtMs - previousSample.sampledAtMs < tickMs) return previousSample.slowdown;
+  const cpus = previousSample?.cpus ?? readProc(disk, 'stat').then((text) => text.match(/^cpu\d/gm)?.length ?? 0);
   const slowdown = cpus.then(async (cpuCount) => {
     if (cpuCount === 0) return 1;
     // The fourth field is RUNNABLE/ALL. Subtract one for this thread, which is runnable while it reads the

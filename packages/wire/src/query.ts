@@ -1,5 +1,5 @@
 import { type WireClient, WireError } from './contract.js';
-import { type QueryWorld, queryTimeoutMs, ResponseTime } from './query-timeout.js';
+import { type QueryWorld, queryTimeoutMs, LoadAdjustedTimer } from './query-timeout.js';
 
 /*
  * Observers, such as `trace`, `status` and the dashboard, read from components through this module.
@@ -103,7 +103,7 @@ async function waitForFailureReason(
   { timeoutMs = queryTimeoutMs, connectedTimeoutMs = timeoutMs, busyTimeoutMs = 0, isDown }: QueryOptions,
   signal: AbortSignal,
 ): Promise<MissingComponent['reason']> {
-  const timer = new ResponseTime(world);
+  const timer = new LoadAdjustedTimer(world);
   let downCheck: Promise<boolean> | undefined;
   for (let countedMs = await timer.tick(); !signal.aborted; countedMs = await timer.tick()) {
     if (!client.connected) {

@@ -39,7 +39,7 @@ class ServerCall implements RequestContext {
   readonly deadlineAtMs: number;
   readonly request: Message;
   #controller: AbortController | undefined;
-  #reason: WireError | undefined;
+  #abortReason: WireError | undefined;
 
   constructor(
     session: Session,
@@ -58,14 +58,14 @@ class ServerCall implements RequestContext {
   get signal(): AbortSignal {
     if (this.#controller === undefined) {
       this.#controller = new AbortController();
-      if (this.#reason !== undefined) this.#controller.abort(this.#reason);
+      if (this.#abortReason !== undefined) this.#controller.abort(this.#abortReason);
     }
     return this.#controller.signal;
   }
 
   abort(reason: WireError): void {
-    this.#reason ??= reason;
-    this.#controller?.abort(this.#reason);
+    this.#abortReason ??= reason;
+    this.#controller?.abort(this.#abortReason);
   }
 }
 
@@ -161,13 +161,13 @@ export class ServerSession {
     } catch (failure) {
       // Labels the message by its method alone, so that the content of a refused message is never decoded.
       const label = { kind: method, key: '', trace };
-      this.#session.received(frame, label);
+      this.#session.reportReceived(frame, label);
       this.#respondWithError(id, this.#wireError(failure, call), label);
       return;
     }
     const label = labelOf(registration.service.describe, method, message, trace);
     this.#requests.set(id, call);
-    this.#session.received(frame, label);
+    this.#session.reportReceived(frame, label);
     this.#session.sweepBy(call.deadlineAtMs);
     void this.#serve(registration.handler, frame, call, label);
   }
@@ -212,7 +212,7 @@ export class ServerSession {
       registration.service.authorize?.(call.peer, method);
     } catch (failure) {
       const label = { kind: method, key: '', trace };
-      this.#session.received(frame, label);
+      this.#session.reportReceived(frame, label);
       const error = this.#wireError(failure, call);
       this.#session.sendFailure({ type: 'streamFail', id, error }, responseLabel(label, error.code));
       return;
@@ -228,7 +228,7 @@ export class ServerSession {
     );
     const end = new StreamEnd(onFinished, port);
     this.#streams.set(id, { end, call, label });
-    this.#session.received(frame, label);
+    this.#session.reportReceived(frame, label);
     this.#session.sweepBy(call.deadlineAtMs);
     void this.#serveStream(registration.handler, end, message, call);
   }
@@ -246,7 +246,7 @@ export class ServerSession {
     const { id, message, trace } = frame;
     const stream = this.#streams.get(id);
     if (stream === undefined) return; // The stream has ended on this side, but the client does not know yet.
-    this.#session.received(frame, { ...stream.label, trace: trace ?? stream.label.trace });
+    this.#session.reportReceived(frame, { ...stream.label, trace: trace ?? stream.label.trace });
     stream.end.receive(message, trace);
   }
 
@@ -257,7 +257,7 @@ export class ServerSession {
     const { peer } = this.#session.connection;
     try {
       registration.service.authorize?.(peer, method);
-      this.#session.received(frame, labelOf(registration.service.describe, method, message, trace));
+      this.#session.reportReceived(frame, labelOf(registration.service.describe, method, message, trace));
       registration.handler(message, { method, peer, from: this.#session.peerName, trace });
     } catch (error) {
       const logMessage = error instanceof WireError ? 'datagram refused' : 'datagram handler failed';

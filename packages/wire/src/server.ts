@@ -28,7 +28,7 @@ export async function serveWire(context: WireContext, options: ServeOptions): Pr
     address: options.address,
     tls: options.tls,
     messageBytesMax: limits.messageBytesMax,
-    page: (path, peer) => pageOf(options.services, path, peer),
+    serveHttpGet: (path, peer) => serveHttpGet(options.services, path, peer),
     accept: (connection) => {
       const session: ServerSession = new ServerSession(context, connection, methods, () =>
         sessions.delete(session),
@@ -53,7 +53,7 @@ export async function serveWire(context: WireContext, options: ServeOptions): Pr
   };
 }
 
-async function pageOf(
+async function serveHttpGet(
   services: readonly WireService[],
   path: string,
   peer: Identity,
@@ -70,11 +70,11 @@ async function pageOf(
 
 function buildMethodMap<H>(
   services: readonly WireService[],
-  pick: (service: WireService) => Readonly<Record<string, H>> | undefined,
+  selectHandlers: (service: WireService) => Readonly<Record<string, H>> | undefined,
 ) {
   const methodsByName = new Map<string, { handler: H; service: WireService }>();
   for (const service of services) {
-    for (const [method, handler] of Object.entries(pick(service) ?? {})) {
+    for (const [method, handler] of Object.entries(selectHandlers(service) ?? {})) {
       if (methodsByName.has(method)) throw new Error(`two services have a method ${method}`);
       methodsByName.set(method, { handler, service });
     }

@@ -81,7 +81,7 @@ export class Session {
   readonly #batch = new FrameBatch();
   #isFlushScheduled = false;
   /** Size of the frame that is being handled. */
-  #receivedBytes = 0;
+  #currentFrameBytes = 0;
   #isClosed = false;
   #sweepTimer: Timer | undefined;
   #sweepAtMs = Number.POSITIVE_INFINITY;
@@ -217,8 +217,8 @@ export class Session {
   }
 
   /** Reports the frame that is being handled. */
-  received(frame: Frame, label: FrameLabel): void {
-    this.#recordMessage('receive', frame, label, this.#receivedBytes, this.#context.telemetry.messages.nowMs());
+  reportReceived(frame: Frame, label: FrameLabel): void {
+    this.#recordMessage('receive', frame, label, this.#currentFrameBytes, this.#context.telemetry.messages.nowMs());
   }
 
   close(code: number, reason: string): void {
@@ -257,7 +257,7 @@ export class Session {
     this.#keepAlive.recordActivity();
     try {
       for (const { frame, bytes } of decodeFrames(data)) {
-        this.#receivedBytes = bytes;
+        this.#currentFrameBytes = bytes;
         this.#handleFrame(frame);
         if (this.#isClosed) return;
       }

@@ -45,7 +45,7 @@ export class StreamEnd implements WireStream {
   #ungrantedBytes = 0;
   #inboxClosed = false;
   #failure: WireError | undefined;
-  #readers: {
+  #waitingReaders: {
     resolve: (result: IteratorResult<StreamMessage>) => void;
     reject: (error: WireError) => void;
   }[] = [];
@@ -116,7 +116,7 @@ export class StreamEnd implements WireStream {
   }
 
   #deliver(message: StreamMessage): void {
-    const reader = this.#readers.shift();
+    const reader = this.#waitingReaders.shift();
     if (reader === undefined) {
       this.#inbox.push(message);
       this.#unreadBytes += creditCostOf(message);
@@ -129,7 +129,7 @@ export class StreamEnd implements WireStream {
   receiveEnd(): void {
     if (this.isFinished) return;
     this.#inboxClosed = true;
-    for (const reader of this.#readers.splice(0)) reader.resolve({ value: undefined, done: true });
+    for (const reader of this.#waitingReaders.splice(0)) reader.resolve({ value: undefined, done: true });
     if (this.isFinished) this.#finish();
   }
 
@@ -160,7 +160,7 @@ export class StreamEnd implements WireStream {
     }
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     if (this.#inboxClosed) return Promise.resolve({ value: undefined, done: true });
-    return new Promise((resolve, reject) => this.#readers.push({ resolve, reject }));
+    return new Promise((resolve, reject) => this.#waitingReaders.push({ resolve, reject }));
   }
 
   #grantCreditFor(message: Message): void {
@@ -201,7 +201,7 @@ export class StreamEnd implements WireStream {
     const failure = this.#failure;
     this.#queue = [];
     this.#queuedBytes = 0;
-    if (failure !== undefined) for (const reader of this.#readers.splice(0)) reader.reject(failure);
+    if (failure !== undefined) for (const reader of this.#waitingReaders.splice(0)) reader.reject(failure);
     for (const wake of this.#writableWaiters.splice(0)) wake();
     this.#abortController.abort(failure);
     this.#onFinished();

@@ -1,6 +1,6 @@
 import type { Address } from '@kubelab/world';
 import t from 'tap';
-import { LiveValue, currentValueOf, mapLiveValue, noBytes, PerEntry, type WireService } from '../src/index.js';
+import { LiveValue, currentValueOf, mapLiveValue, noBytes, ResourceMap, type WireService } from '../src/index.js';
 import { SimulatedHosts } from './two-hosts.js';
 
 const emptyMessage = { head: {}, payload: noBytes };
@@ -22,7 +22,7 @@ t.test('listeners are notified only of changed values, also through a derived va
 t.test("an entry's resource is reused until its entry changes or is removed", async (t) => {
   const entries = new LiveValue<Record<string, number>>({ a: 1, b: 2, c: 3 });
   const closedResources: string[] = [];
-  const resources = new PerEntry(entries, (name, value) => ({ name, end: () => closedResources.push(name + value) }));
+  const resources = new ResourceMap(entries, (name, value) => ({ name, end: () => closedResources.push(name + value) }));
   const originalResource = resources.get('a');
   entries.set({ d: 4, a: 1, b: 5 });
   t.strictSame(closedResources, ['b2', 'c3']);

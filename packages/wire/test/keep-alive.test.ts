@@ -6,7 +6,7 @@ import { limits } from '../src/limits.js';
 t.test('clients that start at different times align their pings, and never ping late', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('a');
-  const pings: number[][] = [0, 130, 777].map((startDelayMs) => {
+  const pingTimesByClient: number[][] = [0, 130, 777].map((startDelayMs) => {
     const pingTimes: number[] = [];
     const keepAlive: KeepAlive = new KeepAlive(world, {
       quietMs: () => limits.quietMs,
@@ -20,9 +20,9 @@ t.test('clients that start at different times align their pings, and never ping 
     return pingTimes;
   });
   await simulation.run({ untilMs: simulation.nowMs + 20_000 });
-  const gridOffsets = pings.map((times) => new Set(times.map((ms) => ms % 250)));
+  const gridOffsets = pingTimesByClient.map((times) => new Set(times.map((ms) => ms % 250)));
   t.strictSame(new Set(gridOffsets.flatMap((offsets) => [...offsets])).size, 1, 'all pings fall on the same 250 ms grid');
-  for (const times of pings) {
+  for (const times of pingTimesByClient) {
     const gapsMs = times.slice(1).map((ms, at) => ms - (times[at] ?? 0));
     t.ok(
       gapsMs.length > 10 && gapsMs.every((gap) => gap <= limits.quietMs && gap > limits.quietMs - 260),

@@ -6,14 +6,14 @@ const emptyMessage = { head: {}, payload: noBytes };
 const sendRead: QueryWork<unknown> = async (client, callOptions) => (await client.request('read', emptyMessage, callOptions)).head;
 
 /**
- * Simulates a caller on a machine with two CPUs, whose /proc files report `runnable` other runnable
+ * Simulates a caller on a machine with two CPUs, whose /proc files report `runnableCount` other runnable
  * processes.
  */
-function setUp(runnable = 0) {
+function setUp(runnableCount = 0) {
   const hosts = new SimulatedHosts();
   const caller = hosts.createHost('caller');
   const readFile = async (path: string) =>
-    Buffer.from(path === '/proc/stat' ? 'cpu 1\ncpu0 1\ncpu1 1\n' : `0.1 0.1 0.1 ${runnable + 1}/300 1\n`);
+    Buffer.from(path === '/proc/stat' ? 'cpu 1\ncpu0 1\ncpu1 1\n' : `0.1 0.1 0.1 ${runnableCount + 1}/300 1\n`);
   const world = { ...caller.world, disk: { ...caller.world.disk, readFile } };
   const serve = (name: string, delayMs: number) => {
     const host = hosts.createHost(name);

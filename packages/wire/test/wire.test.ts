@@ -84,10 +84,10 @@ t.test('an oversized or unencodable message fails its request, but the connectio
   const circularHead: unknown[] = [];
   circularHead.push(circularHead);
   await hosts.run(async () => {
-    const responses: WireService = {
+    const badResponseService: WireService = {
       unary: { large: () => buildMessage('x', oversizedPayload), circular: () => buildMessage(circularHead) },
     };
-    await hosts.serve(a, [echoService, responses]);
+    await hosts.serve(a, [echoService, badResponseService]);
     const client = hosts.dial(b, ['a']);
     await t.rejects(client.request('echo', buildMessage('x', oversizedPayload)), { code: 'resourceExhausted' });
     await t.rejects(client.request('echo', buildMessage(circularHead)), { code: 'invalidArgument' });
@@ -292,13 +292,13 @@ t.test('a slow reader is disconnected with a clear error, and memory stays bound
   const [a, b] = [hosts.createHost('a'), hosts.createHost('b')];
   const chunk = new Uint8Array(64 * 1024);
   await hosts.run(async () => {
-    let queuedMax = 0;
+    let queuedBytesMax = 0;
     let sent = 0;
     const stream: WireService['stream'] = {
       flow: async (serverStream) => {
         while (serverStream.send(buildMessage(sent, chunk))) {
           sent += 1;
-          queuedMax = Math.max(queuedMax, serverStream.queuedBytes);
+          queuedBytesMax = Math.max(queuedBytesMax, serverStream.queuedBytes);
           await a.world.timers.sleep(1);
         }
       },
@@ -321,7 +321,7 @@ t.test('a slow reader is disconnected with a clear error, and memory stays bound
       readCount >= limits.streamWindowBytes / (chunk.byteLength + 64) - 1,
       "the data within the stream's window arrives first",
     );
-    t.ok(queuedMax <= limits.streamQueueBytesMax + chunk.byteLength + 64);
+    t.ok(queuedBytesMax <= limits.streamQueueBytesMax + chunk.byteLength + 64);
     t.ok(readCount < sent);
   });
 });
@@ -413,9 +413,9 @@ t.test('a connection is pinged often only while a caller waits for a response', 
   const countingHost = { ...b, world: { host, clock, timers, random, disk, processes, network } };
   const wait = ({ signal }: WireStream) =>
     new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve()));
-  const quiet: WireService = { ...echoService, stream: { wait }, datagram: { note: () => undefined } };
+  const quietService: WireService = { ...echoService, stream: { wait }, datagram: { note: () => undefined } };
   await hosts.run(async () => {
-    await hosts.serve(a, [quiet]);
+    await hosts.serve(a, [quietService]);
     const client = hosts.dial(countingHost, ['a']);
     const sentWithin = async (ms: number) => {
       await timers.sleep(5_000);
@@ -432,7 +432,7 @@ t.test('a connection is pinged often only while a caller waits for a response', 
     t.equal(await sentWithin(20_000), 0, 'no pings after the stream has ended');
 
     client.sendDatagram('note', buildMessage(0));
-    const pings = await sentWithin(20_000);
-    t.ok(pings >= 3 && pings <= 5, `${pings} pings for datagrams`);
+    const pingCount = await sentWithin(20_000);
+    t.ok(pingCount >= 3 && pingCount <= 5, `${pingCount} pings for datagrams`);
   });
 });

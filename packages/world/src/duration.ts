@@ -42,7 +42,7 @@ export function durationMs(text: string): number | undefined {
 }
 
 /** Like durationMs, but also returns undefined for a negative duration. */
-export function periodMs(text: string): number | undefined {
+export function parsePeriodMs(text: string): number | undefined {
   return text.startsWith('-') ? undefined : durationMs(text);
 }
 

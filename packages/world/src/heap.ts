@@ -34,11 +34,11 @@ export class Heap<T extends object> {
   }
 
   removeAt(index: number): T | undefined {
-    const removed = this.#items[index];
-    if (removed === undefined) return undefined;
+    const removedItem = this.#items[index];
+    if (removedItem === undefined) return undefined;
     const lastItem = this.#items.pop();
     if (lastItem !== undefined && index < this.#items.length) this.replaceAt(index, lastItem);
-    return removed;
+    return removedItem;
   }
 
   replaceAt(index: number, item: T): void {
@@ -63,11 +63,11 @@ export class Heap<T extends object> {
   #siftUp(startIndex: number, item: T): number {
     let index = startIndex;
     while (index > 0) {
-      const parentAt = (index - 1) >> 1;
-      const parent = this.#items[parentAt];
+      const parentIndex = (index - 1) >> 1;
+      const parent = this.#items[parentIndex];
       if (parent === undefined || !this.#isBefore(item, parent)) break;
       this.#put(index, parent);
-      index = parentAt;
+      index = parentIndex;
     }
     this.#put(index, item);
     return index;
@@ -79,9 +79,9 @@ export class Heap<T extends object> {
     for (;;) {
       let childIndex = 2 * index + 1;
       let child = this.#items[childIndex];
-      const right = this.#items[childIndex + 1];
-      if (child !== undefined && right !== undefined && this.#isBefore(right, child)) {
-        child = right;
+      const rightChild = this.#items[childIndex + 1];
+      if (child !== undefined && rightChild !== undefined && this.#isBefore(rightChild, child)) {
+        child = rightChild;
         childIndex += 1;
       }
       if (child === undefined || !this.#isBefore(child, item)) break;

@@ -9,7 +9,7 @@ export {
   type HttpHandlers,
   refuseUpgrade,
   rejectUnreadableRequests,
-  requestUrl,
+  parseRequestUrl,
   serveHttpSafely,
 } from './real/http-guard.adapter.js';
 export { createInProcessNetwork } from './real/in-process-network.js';

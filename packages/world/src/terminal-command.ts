@@ -29,11 +29,11 @@ export function terminalCommand(
   argv: readonly string[],
   options: { readonly report: string | number; readonly shell: string | undefined; readonly script?: string },
 ): readonly string[] {
-  const shell = options.shell === undefined ? 'unset SHELL' : `export SHELL=${quoted(options.shell)}`;
+  const shell = options.shell === undefined ? 'unset SHELL' : `export SHELL=${quoteForShell(options.shell)}`;
   const reportsToDescriptor = typeof options.report === 'number';
-  const reportTarget = reportsToDescriptor ? `&${options.report}` : quoted(options.report);
+  const reportTarget = reportsToDescriptor ? `&${options.report}` : quoteForShell(options.report);
   const closeDescriptor = reportsToDescriptor ? `exec ${options.report}>&-; ` : '';
-  const shellLine = `echo "$$ $(command -p tty)" >${reportTarget}; ${closeDescriptor}${shell}; exec ${argv.map(quoted).join(' ')}`;
+  const shellLine = `echo "$$ $(command -p tty)" >${reportTarget}; ${closeDescriptor}${shell}; exec ${argv.map(quoteForShell).join(' ')}`;
   // `script` runs the line with $SHELL, so that must be a POSIX shell, whatever
   // SHELL the command itself gets.
   const { script = 'script' } = options;
@@ -60,6 +60,6 @@ export function terminalReport(
 }
 
 /** Quotes a word for a POSIX shell. */
-function quoted(word: string): string {
+function quoteForShell(word: string): string {
   return `'${word.replaceAll("'", "'\\''")}'`;
 }

@@ -33,11 +33,11 @@ export class UserFileError extends Error {
 /** Reads a file, a pipe or a device, but not beyond the limit. Rejects with DiskError or UserFileError. */
 export async function readUserBytes(disk: Pick<Disk, 'readFile'>, path: string): Promise<Uint8Array> {
   const bytes = await disk.readFile(path, userFileBytesMax + 1);
-  requireSize(path, bytes);
+  checkSizeLimit(path, bytes);
   return bytes;
 }
 
-function requireSize(file: string, bytes: Uint8Array): void {
+function checkSizeLimit(file: string, bytes: Uint8Array): void {
   if (bytes.length > userFileBytesMax)
     throw new UserFileError({ file }, `the file is larger than ${userFileBytesMax / 2 ** 20} MiB`);
 }
@@ -60,7 +60,7 @@ export async function readPemFile(disk: Pick<Disk, 'readFile'>, path: string): P
  * Decodes a file and parses its text. Throws UserFileError, and adds the file's name to errors from `parse`.
  */
 export function parseUserFile<T>(file: string, bytes: Uint8Array, parse: (text: string) => T): T {
-  requireSize(file, bytes);
+  checkSizeLimit(file, bytes);
   const text = decodeText(bytes, (reason, line) => new UserFileError({ file, line }, reason));
   if (text.includes('\0'))
     throw new UserFileError(
@@ -132,8 +132,8 @@ export function decodeText(bytes: Uint8Array, createError: (reason: string, line
     return decoder.decode(bytes);
   } catch {
     const advice = 'it may be saved as Windows-1252 or Latin-1; save it as UTF-8';
-    const replaced = new TextDecoder(encoding).decode(bytes);
-    const line = lineAt(replaced, replaced.indexOf('\uFFFD'));
+    const lossyText = new TextDecoder(encoding).decode(bytes);
+    const line = lineAt(lossyText, lossyText.indexOf('\uFFFD'));
     throw createError(`the text is not valid ${encoding.toUpperCase()}: ${advice}`, line);
   }
 }

@@ -119,7 +119,7 @@ export interface ListenOptions {
    * certificate too. Without this function, or if it returns undefined, the response is 426 with a hint about
    * the port's purpose. The simulated network ignores it.
    */
-  readonly page?: ((path: string, peer: Identity) => Promise<Page | undefined>) | undefined;
+  readonly serveHttpGet?: ((path: string, peer: Identity) => Promise<Page | undefined>) | undefined;
 }
 
 /** The response to a plain HTTPS GET request, such as /metrics. */
@@ -424,7 +424,7 @@ export interface Processes {
   /**
    * Returns a reference that stays valid across restarts of the caller; undefined if no such process exists.
    */
-  reference(pid: number): Promise<ProcessReference | undefined>;
+  referenceOf(pid: number): Promise<ProcessReference | undefined>;
   /** Whether that same process still runs, not a later one with its pid. Zombies count as exited. */
   isAlive(process: ProcessReference): Promise<boolean>;
   /** Signals that same process, or with `group` its whole process group; false if it has exited. */

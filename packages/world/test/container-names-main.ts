@@ -32,26 +32,26 @@ await once(dnsServer.bind(53, '127.0.0.1'), 'listening');
 await once(createServer((_request, response) => response.end()).listen(80, '0.0.0.0'), 'listening');
 installContainerNameLookup();
 
-function reach(host: string): Promise<string | undefined> {
+function tryConnect(host: string): Promise<string | undefined> {
   const socket = connect({ host, port: 80 });
   return once(socket, 'connect').then(() => socket.remoteAddress, codeOf);
 }
 
-const deadLookups = Array.from({ length: 16 }, (_, index) => reach(`dead-${index}`));
+const deadLookups = Array.from({ length: 16 }, (_, index) => tryConnect(`dead-${index}`));
 // Lookups of live names must finish while the lookups of dead names are still pending.
-const firstResult = await Promise.race([Promise.all([reach('alive'), reach('listed')]), ...deadLookups]);
+const firstResult = await Promise.race([Promise.all([tryConnect('alive'), tryConnect('listed')]), ...deadLookups]);
 const errorCodes = [...new Set(await Promise.all(deadLookups))];
 // dead-0 has timed out before, so it gets a shorter timeout than a new name.
-const firstFailedName = await Promise.race(['dead-new', 'dead-0'].map((name) => reach(name).then(() => name)));
+const firstFailedName = await Promise.race(['dead-new', 'dead-0'].map((name) => tryConnect(name).then(() => name)));
 Object.assign(zone, { 'dead-0': 5, alive: 6 });
 const results = {
   first: firstResult,
   failures: errorCodes,
   failsFirst: firstFailedName,
-  restarted: await reach('dead-0'),
-  moved: await reach('alive'),
-  searched: await reach('proxy'),
-  unknown: await reach('typo'),
+  restarted: await tryConnect('dead-0'),
+  moved: await tryConnect('alive'),
+  searched: await tryConnect('proxy'),
+  unknown: await tryConnect('typo'),
   fetched: (await fetch('http://alive/')).status,
 };
 process.stdout.write(JSON.stringify(results), () => process.exit(0));

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { durationMs, parseDurationNanos, periodMs } from '../src/duration.js';
+import { durationMs, parseDurationNanos, parsePeriodMs } from '../src/duration.js';
 
 t.test('durations are parsed as in Go', async (t) => {
   const valid = {
@@ -17,5 +17,5 @@ t.test('durations are parsed as in Go', async (t) => {
     t.equal(parseDurationNanos(text), `time: invalid duration "${text}"`);
   t.equal(parseDurationNanos('1s2'), 'time: missing unit in duration "1s2"');
   t.equal(parseDurationNanos('1é'), 'time: unknown unit "\\xc3\\xa9" in duration "1\\xc3\\xa9"');
-  t.strictSame(['1s', '-1s', '1d'].map(periodMs), [1_000, undefined, undefined]);
+  t.strictSame(['1s', '-1s', '1d'].map(parsePeriodMs), [1_000, undefined, undefined]);
 });

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
 import t from 'tap';
-import { truncateCloseReason, encodeHeaderValue, requestUrl, serveHttpSafely } from '../src/index.js';
+import { truncateCloseReason, encodeHeaderValue, parseRequestUrl, serveHttpSafely } from '../src/index.js';
 
 /** Sends `lines` as a request and resolves to the whole response. */
 async function sendRawRequest(port: number, lines: readonly string[]): Promise<string> {
@@ -20,7 +20,7 @@ const upgrade = (path: string) => [
   'connection: upgrade',
   'upgrade: websocket',
 ];
-const plain = (path: string) => [`GET ${path} HTTP/1.1`, 'host: a', 'connection: close'];
+const plainRequest = (path: string) => [`GET ${path} HTTP/1.1`, 'host: a', 'connection: close'];
 
 t.test('an error in a handler affects only its own client', async (t) => {
   const reportedErrors: string[] = [];
@@ -46,15 +46,15 @@ t.test('an error in a handler affects only its own client', async (t) => {
   const address = server.address();
   const port = typeof address === 'object' && address !== null ? address.port : 0;
   for (const path of ['/', '/late']) {
-    t.match(await sendRawRequest(port, plain(path)), /^HTTP\/1.1 400 /, path);
+    t.match(await sendRawRequest(port, plainRequest(path)), /^HTTP\/1.1 400 /, path);
     t.match(await sendRawRequest(port, upgrade(path)), /^HTTP\/1.1 400 /, `upgrade of ${path}`);
   }
-  t.notMatch(await sendRawRequest(port, plain('/begun')), /400/, 'a response that has begun is cut off');
+  t.notMatch(await sendRawRequest(port, plainRequest('/begun')), /400/, 'a response that has begun is cut off');
   t.notMatch(await sendRawRequest(port, upgrade('/begun')), /400/);
   t.equal(reportedErrors.length, 6, 'each failure is reported');
   t.match(await sendRawRequest(port, ['no request']), /^HTTP\/1.1 400 /);
   // `sendRawRequest` rejects if the connection is reset.
-  t.match(await sendRawRequest(port, plain(`/${'x'.repeat(8 * 2 ** 20)}`)), /^HTTP\/1.1 431 /, 'a long URL');
+  t.match(await sendRawRequest(port, plainRequest(`/${'x'.repeat(8 * 2 ** 20)}`)), /^HTTP\/1.1 431 /, 'a long URL');
 });
 
 t.test('unusual request targets are parsed as paths', async (t) => {
@@ -64,8 +64,8 @@ t.test('unusual request targets are parsed as paths', async (t) => {
     '/a?b=//': '/a',
     'http://x/api': '/api',
   };
-  for (const [url, path] of Object.entries(cases)) t.equal(requestUrl({ url }).pathname, path, url);
-  t.throws(() => requestUrl({ url: '*' }), TypeError);
+  for (const [url, path] of Object.entries(cases)) t.equal(parseRequestUrl({ url }).pathname, path, url);
+  t.throws(() => parseRequestUrl({ url: '*' }), TypeError);
 });
 
 t.test('header values are encoded as UTF-8, and close reasons are cut between characters', async (t) => {

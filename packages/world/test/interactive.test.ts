@@ -91,7 +91,7 @@ t.test('release() ends the output stream even if a background process still hold
   const output = readAll(child.stdout);
   await world.timers.sleep(50);
   child.release();
-  const reference = await world.processes.reference(Number(await output));
+  const reference = await world.processes.referenceOf(Number(await output));
   t.ok(reference, 'a process in its own session keeps running');
   if (reference !== undefined) await world.processes.signal(reference, 'SIGKILL');
 });
@@ -137,7 +137,7 @@ t.test('a killed terminal leaves no processes behind', async (t) => {
   await child.exited;
   // Poll, because the command may exit slightly later than its terminal.
   const isAlive = async () => {
-    const reference = await world.processes.reference(Number(output.trim()));
+    const reference = await world.processes.referenceOf(Number(output.trim()));
     return reference !== undefined && (await world.processes.isAlive(reference));
   };
   for (let turn = 0; turn < 500 && (await isAlive()); turn += 1) await world.timers.sleep(10);

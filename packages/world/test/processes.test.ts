@@ -18,7 +18,7 @@ t.test('a process group can be signalled after its leader exits, but not after a
     workingDirectory: '/',
     detached: true,
   });
-  const reference = await processes.reference(leader.pid);
+  const reference = await processes.referenceOf(leader.pid);
   if (reference === undefined) throw new Error('it runs for a while');
   await leader.exited;
   t.equal(await isSleepRunning(), true);

@@ -24,15 +24,15 @@ async function runUntilDone<T>(simulation: Simulation, body: () => Promise<T>): 
 
 interface Pair {
   readonly client: Connection;
-  readonly received: string[];
+  readonly receivedMessages: string[];
   readonly closeEvents: string[];
 }
 
 async function connectPair(simulation: Simulation): Promise<Pair> {
-  const received: string[] = [];
+  const receivedMessages: string[] = [];
   const closeEvents: string[] = [];
   const createHandlers = (who: string) => ({
-    message: (data: Uint8Array) => void received.push(toText(data)),
+    message: (data: Uint8Array) => void receivedMessages.push(toText(data)),
     drain: () => {},
     close: (code: number) => void closeEvents.push(`${who} ${code}`),
   });
@@ -43,18 +43,18 @@ async function connectPair(simulation: Simulation): Promise<Pair> {
     return simulation.world('a').network.connect({ ...listenOptions, tls: tls('a'), timeoutMs: 1000 });
   });
   client.start(createHandlers('client'));
-  return { client, received, closeEvents };
+  return { client, receivedMessages, closeEvents };
 }
 
 const advanceTime = (simulation: Simulation, ms: number) => simulation.run({ untilMs: simulation.nowMs + ms });
 
 async function runWithFaults(seed: number): Promise<{ hash: string; received: string[] }> {
   const simulation = createSimulation({ seed });
-  const { client, received } = await connectPair(simulation);
+  const { client, receivedMessages } = await connectPair(simulation);
   simulation.network.setFaults('a', 'b', { lossRate: 0.3, duplicateRate: 0.3, reorderRate: 0.5 });
   for (let index = 0; index < 100; index += 1) client.send([toBytes(String(index))], { datagram: true });
   await advanceTime(simulation, 1000);
-  return { hash: simulation.hash(), received };
+  return { hash: simulation.hash(), received: receivedMessages };
 }
 
 t.test('the same seed always gives the same run, and a different seed gives a different run', async (t) => {
@@ -106,12 +106,12 @@ t.test('an interval repeats until it is cancelled; a tick due during a pause run
 
 t.test('datagrams get lost, duplicated and reordered', async (t) => {
   const simulation = createSimulation({ seed: 3 });
-  const { client, received } = await connectPair(simulation);
+  const { client, receivedMessages } = await connectPair(simulation);
   const send = async () => {
-    received.length = 0;
+    receivedMessages.length = 0;
     for (let index = 0; index < 50; index += 1) client.send([toBytes(String(index))], { datagram: true });
     await advanceTime(simulation, 1000);
-    return received.length;
+    return receivedMessages.length;
   };
   simulation.network.setFaults('a', 'b', { lossRate: 1 });
   t.equal(await send(), 0);
@@ -120,39 +120,39 @@ t.test('datagrams get lost, duplicated and reordered', async (t) => {
   simulation.network.setFaults('a', 'b', { reorderRate: 0.5 });
   t.equal(await send(), 50);
   t.notSame(
-    received,
-    received.toSorted((a, b) => Number(a) - Number(b)),
+    receivedMessages,
+    receivedMessages.toSorted((a, b) => Number(a) - Number(b)),
   );
 });
 
 t.test('on a slow and lossy link, reliable messages arrive late but in order', async (t) => {
   const simulation = createSimulation({ seed: 3 });
-  const { client, received } = await connectPair(simulation);
+  const { client, receivedMessages } = await connectPair(simulation);
   simulation.network.setFaults('a', 'b', { delayMs: 100, jitterMs: 50, lossRate: 0.5, reorderRate: 1 });
   const sent = Array.from({ length: 50 }, (_, index) => String(index));
   for (const message of sent) client.send([toBytes(message)]);
   await advanceTime(simulation, 99);
-  t.strictSame(received, []);
+  t.strictSame(receivedMessages, []);
   await advanceTime(simulation, 1000);
-  t.strictSame(received, sent);
+  t.strictSame(receivedMessages, sent);
 });
 
 t.test(
   'a link that is blocked in one direction works in the other; waiting messages arrive later',
   async (t) => {
     const simulation = createSimulation({ seed: 3 });
-    const { client, received, closeEvents } = await connectPair(simulation);
+    const { client, receivedMessages, closeEvents } = await connectPair(simulation);
     simulation.network.setFaults('b', 'a', { blocked: true });
     client.send([toBytes('passes')]);
     await advanceTime(simulation, 10);
-    t.strictSame(received, ['passes']);
+    t.strictSame(receivedMessages, ['passes']);
     simulation.network.setFaults('a', 'b', { blocked: true });
     client.send([toBytes('waits')]);
     client.send([toBytes('is lost')], { datagram: true });
     await advanceTime(simulation, 1000);
     simulation.network.heal();
     await advanceTime(simulation, 1000);
-    t.strictSame(received, ['passes', 'waits']);
+    t.strictSame(receivedMessages, ['passes', 'waits']);
     t.strictSame(closeEvents, []);
   },
 );
@@ -190,7 +190,7 @@ t.test('child processes exit by signal or by themselves, and a power cut removes
   await runUntilDone(simulation, async () => {
     const { processes } = simulation.world('a');
     const child = await spawn('serve');
-    const reference = await processes.reference(child.pid);
+    const reference = await processes.referenceOf(child.pid);
     if (reference === undefined) throw new Error('a running process has a reference');
     child.kill('SIGKILL');
     t.strictSame(await child.exited, { exitCode: null, signal: 'SIGKILL' });
@@ -199,9 +199,9 @@ t.test('child processes exit by signal or by themselves, and a power cut removes
     const secondChild = await spawn('serve');
     t.not(secondChild.pid, child.pid);
     simulation.schedule(1, () => simulation.crash('a'));
-    t.ok(await processes.reference(secondChild.pid));
+    t.ok(await processes.referenceOf(secondChild.pid));
     await new Promise<void>((resolve) => simulation.schedule(5, resolve));
-    t.equal(await simulation.world('a').processes.reference(secondChild.pid), undefined);
+    t.equal(await simulation.world('a').processes.referenceOf(secondChild.pid), undefined);
   });
 });
 

@@ -9,7 +9,7 @@ import {
 } from '@kubelab/api';
 import { isAvailable } from './aggregation/availability.js';
 import type { Extension } from './aggregation/extension.js';
-import { relay, unavailable } from './aggregation/relay.js';
+import { relayToExtension, unavailable } from './aggregation/relay.js';
 import { authorizeRequest } from './auth/authorize-request.js';
 import { applyImpersonation } from './auth/impersonate.js';
 import { decodeBody } from './endpoints/bodies.js';
@@ -26,12 +26,12 @@ import {
   patchObject,
   updateObject,
 } from './endpoints/objects.js';
-import { review } from './endpoints/reviews.js';
+import { handleReview } from './endpoints/reviews.js';
 import { buildConnectOptions } from './endpoints/subresources/connect-options.js';
 import { evictPod } from './endpoints/subresources/eviction.js';
 import { serveExecOrAttach, servePortForward } from './endpoints/subresources/pod-streams.js';
-import { createBinding, podLog } from './endpoints/subresources/pods.js';
-import { proxy } from './endpoints/subresources/proxy.js';
+import { createBinding, servePodLog } from './endpoints/subresources/pods.js';
+import { serveProxy } from './endpoints/subresources/proxy.js';
 import { scale } from './endpoints/subresources/scale.js';
 import { createToken } from './endpoints/subresources/token-request.js';
 import { type WatchDependencies, watch } from './endpoints/watch.js';
@@ -69,14 +69,14 @@ const actionSubresources = ['binding', 'eviction', 'token'];
  */
 export function createHandler(dependencies: HandlerDependencies): ApiHandler {
   const bodyMemory = new BodyMemory();
-  return async (received) => {
-    const state = createRequestState(dependencies, received);
+  return async (originalCall) => {
+    const state = createRequestState(dependencies, originalCall);
     const { info } = state;
     const share = bodyMemory.share();
-    let call = received;
+    let call = originalCall;
     try {
       // 1. Determine the user and the priority level.
-      call = applyImpersonation(dependencies.context.world, dependencies.authorizer, received, info);
+      call = applyImpersonation(dependencies.context.world, dependencies.authorizer, originalCall, info);
       state.flow = dependencies.flowControl.classify(call.user, info);
 
       // 2. Authorize.
@@ -84,7 +84,7 @@ export function createHandler(dependencies: HandlerDependencies): ApiHandler {
       else authorizePath(dependencies, call, info.path, state.audit?.annotate);
 
       // 3. Read the body, unless it is passed on to an extension server.
-      const extension = dependencies.apiServices.find(received.path);
+      const extension = dependencies.apiServices.find(originalCall.path);
       if (extension === undefined) call = await withBody(call, info, share);
 
       // 4. Apply injected faults.
@@ -96,14 +96,14 @@ export function createHandler(dependencies: HandlerDependencies): ApiHandler {
       state.releaseSeats = seats instanceof Promise ? await seats : seats;
 
       // 6. Get the response from the endpoint or the extension server.
-      const timeoutMs = state.isLongRunning ? 0 : readTimeoutMs(received.query);
+      const timeoutMs = state.isLongRunning ? 0 : readTimeoutMs(originalCall.query);
       const pendingReply = dispatch(dependencies, state, call, extension);
       const response = await (state.isLongRunning ? pendingReply : withTimeout(dependencies, pendingReply, timeoutMs));
 
       // 7. Let flow control count a streamed body, record metrics and audit events, add the common headers.
       return finishRequest(dependencies, state, call, trackStreams(dependencies, state, response, timeoutMs));
     } catch (error) {
-      return finishRequest(dependencies, state, call, errorReply(dependencies, received, error));
+      return finishRequest(dependencies, state, call, errorReply(dependencies, originalCall, error));
     } finally {
       state.releaseSeats();
       share.release();
@@ -119,7 +119,7 @@ async function dispatch(
   extension: Extension | undefined,
 ): Promise<ApiReply> {
   if (extension === undefined) return route(dependencies, call, state);
-  return isAvailable(extension.apiService) ? relay(extension.server, call, state.isLongRunning) : unavailable();
+  return isAvailable(extension.apiService) ? relayToExtension(extension.server, call, state.isLongRunning) : unavailable();
 }
 
 /** Passes the request to its endpoint, by kind, subresource and verb. */
@@ -155,7 +155,7 @@ async function route(
   if (kind === componentStatusKind)
     return serveComponentStatuses({ world, storage: dependencies.apiObjects.storage }, call, info, form);
   const { namespace, name, subresource } = info;
-  const scope = requestScope(dependencies, call, info, {
+  const scope = createRequestScope(dependencies, call, info, {
     warn,
     annotate: audit?.annotate,
     writes: state.writes,
@@ -172,7 +172,7 @@ async function route(
     form,
   };
   if (subresource !== '') return routeSubresource(dependencies, request, info.verb);
-  if (reviewKinds.includes(kind)) return review(dependencies, request);
+  if (reviewKinds.includes(kind)) return handleReview(dependencies, request);
   const { storage } = dependencies.apiObjects;
   switch (info.verb) {
     case 'list':
@@ -256,13 +256,13 @@ async function routeSubresource(
       return evictPod(request);
     case 'log':
       return kind === podKind
-        ? podLog(request, dependencies.context, dependencies.tls)
+        ? servePodLog(request, dependencies.context, dependencies.tls)
         : notFoundReply(request.world, request.call);
     case 'exec':
     case 'attach':
       return serveExecOrAttach(request, dependencies.context, dependencies.tls);
     case 'proxy':
-      return proxy(request, dependencies.context, dependencies.tls);
+      return serveProxy(request, dependencies.context, dependencies.tls);
     case 'portforward':
       return servePortForward(request, dependencies.context, dependencies.tls);
     default:
@@ -270,7 +270,7 @@ async function routeSubresource(
   }
 }
 
-function requestScope(
+function createRequestScope(
   dependencies: HandlerDependencies,
   call: ApiCall,
   request: RequestInfo & { readonly resource: true },

@@ -10,7 +10,7 @@ import type { HandlerDependencies } from './handler-dependencies.js';
 import { combineDocuments } from './openapi/documents.js';
 import type { ApiCall, ApiReply } from './request/contract.js';
 import type { Annotate } from './request/scope.js';
-import { Pace } from './storage/pace.js';
+import { TimeSlice } from './storage/pace.js';
 
 /** Throws Forbidden (403) if the user may not use a path that belongs to no resource. */
 export function authorizePath(
@@ -39,9 +39,9 @@ export async function serveNonResource(
   const { world } = dependencies.context;
   // Yields to the event loop only when the time slice is used up. The OpenAPI documents are built in hundreds
   // of steps, and on a busy server, yielding after each step would add up to a minute.
-  const pace = new Pace(pacingContext(dependencies.apiObjects.storage));
+  const timeSlice = new TimeSlice(pacingContext(dependencies.apiObjects.storage));
   const turn = async () => {
-    if (pace.isUsedUp) await pace.pause();
+    if (timeSlice.isUsedUp) await timeSlice.pause();
   };
   // An installed metrics-server replaces all built-in versions of metrics.k8s.io, even if it serves only one
   // version.
@@ -53,8 +53,8 @@ export async function serveNonResource(
   if (response !== undefined) return response;
   const keysReply = tokenKeys(dependencies, path);
   if (keysReply !== undefined) return keysReply;
-  const page = dependencies.aboutPages.get(path.replace(/\/$/, ''));
-  if (page !== undefined) return page(call);
+  const handler = dependencies.aboutPages.get(path.replace(/\/$/, ''));
+  if (handler !== undefined) return handler(call);
   if (path === '/metrics') {
     await dependencies.apiMetrics.measureStore(dependencies.apiObjects.storage.store);
     return textReply(200, dependencies.metrics.text(), {

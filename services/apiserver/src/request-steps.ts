@@ -13,7 +13,7 @@ import type { HandlerDependencies } from './handler-dependencies.js';
 import type { BodyReservation } from './request/body-memory.js';
 import type { ApiCall, ApiReply } from './request/contract.js';
 import { discardBody } from './request/gather.js';
-import { type RequestInfo, requestInfo } from './request/request-info.js';
+import { type RequestInfo, parseRequestInfo } from './request/request-info.js';
 import { startRequestSpan, endRequestSpan } from './request/request-span.js';
 import { withRequestTimeout } from './request/request-timeout.js';
 import type { AcceptedWrite } from './request/scope.js';
@@ -49,7 +49,7 @@ const noopRelease: Release = () => {};
 /** Parses the request's path and starts its span. */
 export function createRequestState({ context, auditor }: HandlerDependencies, call: ApiCall): RequestState {
   const startedMs = context.world.clock.monotonicMs();
-  const info = requestInfo(call.method, call.path, call.query);
+  const info = parseRequestInfo(call.method, call.path, call.query);
   const isLongRunning = info.verb === 'watch' || (info.resource && streamedSubresources.includes(info.subresource));
   const span = isLongRunning ? undefined : startRequestSpan(context.telemetry.tracer, call, info);
   const audit = auditor?.begin(call, info, call.user);

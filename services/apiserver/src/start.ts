@@ -208,7 +208,7 @@ function createBootstrap(
     serviceAddress: serviceAllocator.firstAddress,
     serviceCidrs: serviceAllocator.cidrs,
     compactionIntervalMs: config.compactionIntervalMs ?? compactionIntervalMsDefault,
-    onCreated: () => apiServices.publish(),
+    onCreated: () => apiServices.startPublishing(),
   });
 }
 
@@ -218,9 +218,9 @@ function createBootstrap(
  */
 function delayUntilRolesExist(bootstrap: Bootstrap, handler: ApiHandler): ApiHandler {
   return (call) =>
-    bootstrap.pending === undefined || call.user.groups.includes(mastersGroup)
+    bootstrap.readyWait === undefined || call.user.groups.includes(mastersGroup)
       ? handler(call)
-      : bootstrap.pending.then(() => handler(call));
+      : bootstrap.readyWait.then(() => handler(call));
 }
 
 /** Starts an apiserver with the given store. Stopping the apiserver closes the store. */

@@ -36,9 +36,9 @@ export async function readStoreFlags(
     throw new FlagError('--etcd-certfile and --etcd-keyfile go together: one is missing');
   const parsedServers = parseServers(currentValueOf(flags.servers));
   const servers = mapLiveValue(flags.servers, (texts) => parseServers(texts).map(({ address }) => address));
-  const plain = parsedServers.filter(({ scheme }) => scheme === 'http').length;
-  if (plain === 0) return { type, servers, tls: await readTls(world, flags, componentTls) };
-  if (plain < parsedServers.length) throw new FlagError('--etcd-servers are all http:// or all https://');
+  const httpCount = parsedServers.filter(({ scheme }) => scheme === 'http').length;
+  if (httpCount === 0) return { type, servers, tls: await readTls(world, flags, componentTls) };
+  if (httpCount < parsedServers.length) throw new FlagError('--etcd-servers are all http:// or all https://');
   if (type === 'etcd') return { type, servers, plain: true };
   throw new FlagError("kubelab's own store is never http://: it speaks mutual TLS only");
 }
@@ -51,8 +51,8 @@ function parseServers(texts: readonly string[]) {
 /** Parses `scheme://HOST:PORT` like kube-apiserver. HOST:PORT stands for https. */
 function parseServer(text: string): { readonly scheme: string; readonly address: Address } {
   const match = /^(?:(https?):\/\/)?(?:\[([^\]]+)\]|([^:/[\]]+)):(\d{1,5})\/?$/.exec(text);
-  const [, scheme = 'https', ipv6Host, plain, port] = match ?? [];
-  const host = ipv6Host ?? plain;
+  const [, scheme = 'https', ipv6Host, hostname, port] = match ?? [];
+  const host = ipv6Host ?? hostname;
   if (host === undefined || Number(port) > 65_535)
     throw new FlagError(`--etcd-servers must be HOST:PORT or https://HOST:PORT, not '${text}'`);
   return { scheme, address: { host, port: Number(port) } };

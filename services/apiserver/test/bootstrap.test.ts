@@ -8,7 +8,7 @@ import { createLinks } from '@kubelab/wire';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { ensureStoreFormat } from '../src/storage/store-format.js';
-import { readyServer, startServer } from './harness.js';
+import { startReadyServer, startServer } from './harness.js';
 import { openTestStore } from './test-store.js';
 
 const world = createRealWorld({ host: 'test' });
@@ -35,7 +35,7 @@ t.test('an apiserver creates the roles if the instance that initialized the stor
   // Simulate an apiserver that wrote the format record and exited before it created the roles.
   t.equal(await ensureStoreFormat(store, minorOf(world)), true);
   t.equal(await ensureStoreFormat(store, minorOf(world)), false);
-  const server = await readyServer(store);
+  const server = await startReadyServer(store);
   t.teardown(() => server.stop());
   t.equal((await server.call('GET', '/apis/rbac.authorization.k8s.io/v1/clusterroles/admin')).code, 200);
 });

@@ -9,7 +9,7 @@ import { connectApiserver } from '@kubelab/client';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, dialWire, noBytes } from '@kubelab/wire';
 import t, { type Test } from 'tap';
-import { admin, eventually, pick, readyServer, type TestServer } from './harness.js';
+import { admin, eventually, pick, startReadyServer, type TestServer } from './harness.js';
 import { configMapsPath, startWatch } from './watching.js';
 
 /** Longer than any test, so that only healing ends a wait. */
@@ -31,7 +31,7 @@ const configMapExists = async (name: string) => (await server.call('GET', `${con
  * Returns the current revision. This consistent list also waits until all watches have received the earlier
  * changes.
  */
-const revision = async () => String((await server.call('GET', configMapsPath)).at('metadata.resourceVersion'));
+const syncRevision = async () => String((await server.call('GET', configMapsPath)).at('metadata.resourceVersion'));
 
 function wireArguments({ world, identities, apiserver }: TestServer, user = 'admin') {
   const tls = identities[user];
@@ -51,7 +51,7 @@ async function setFaults(instance: TestServer, faults: unknown, user?: string): 
 }
 
 t.test('faults for API clients', async (t) => {
-  server = await readyServer();
+  server = await startReadyServer();
   t.teardown(() => server.stop());
   await t.test('requests', testRequests);
   await t.test('transports', testTransports);
@@ -154,7 +154,7 @@ async function testTransports(t: Test): Promise<void> {
   });
 
   await t.test('two apiservers share the match count of a fault', async (t) => {
-    const secondServer = await readyServer(server.store, 'apiserver-1');
+    const secondServer = await startReadyServer(server.store, 'apiserver-1');
     t.teardown(() => secondServer.stop());
     const faults = [
       { id: 'f1', fault: { kind: 'api', effect: 'fail', code: 500, name: 'nth-*', skip: 1, count: 2 } },
@@ -163,7 +163,7 @@ async function testTransports(t: Test): Promise<void> {
     for (const instance of [server, secondServer]) await setFaults(instance, faults);
     // Loads the second cache, so that it keeps the following events.
     await secondServer.call('GET', configMapsPath);
-    const query = { resourceVersion: await revision() };
+    const query = { resourceVersion: await syncRevision() };
     const codes: number[] = [];
     for (const instance of [server, secondServer, server, secondServer, server])
       codes.push((await createConfigMap(`nth-${codes.length}`, instance)).code);
@@ -184,10 +184,10 @@ async function testTransports(t: Test): Promise<void> {
 
 async function testWatches(t: Test): Promise<void> {
   await t.test('holdWatch pauses a watch at the named object; healing ends it with 410', async (t) => {
-    const watch = await startWatch(server, { resourceVersion: await revision() });
+    const watch = await startWatch(server, { resourceVersion: await syncRevision() });
     const fault = injectFault(t, { effect: 'holdWatch', name: 'h2' });
     for (const name of ['h1', 'h2', 'h3']) await createConfigMap(name);
-    await revision();
+    await syncRevision();
     fault.heal();
     await watch.finished;
     t.strictSame(watch.summaries(), ['ADDED h1', 'ERROR undefined']);
@@ -195,11 +195,11 @@ async function testWatches(t: Test): Promise<void> {
   });
 
   await t.test('a watch stays paused until every holdWatch fault is healed', async (t) => {
-    const watch = await startWatch(server, { resourceVersion: await revision() });
+    const watch = await startWatch(server, { resourceVersion: await syncRevision() });
     const firstFault = injectFault(t, { effect: 'holdWatch' });
     injectFault(t, { effect: 'holdWatch' }).heal();
     await createConfigMap('held-twice');
-    await revision();
+    await syncRevision();
     t.strictSame(watch.summaries(), []);
     firstFault.heal();
     await watch.finished;
@@ -207,9 +207,9 @@ async function testWatches(t: Test): Promise<void> {
   });
 
   await t.test('no bookmark overtakes held or delayed events', async (t) => {
-    const query = { resourceVersion: await revision(), allowWatchBookmarks: 'true', timeoutSeconds: '1' };
+    const query = { resourceVersion: await syncRevision(), allowWatchBookmarks: 'true', timeoutSeconds: '1' };
     for (const name of ['l1', 'l2']) await createConfigMap(name);
-    await revision();
+    await syncRevision();
     const lagFault = injectFault(t, { effect: 'lagWatch', delayMs, count: 1 });
     injectFault(t, { effect: 'holdWatch', skip: 1 });
     const laggingWatch = await startWatch(server, query);
@@ -224,7 +224,7 @@ async function testWatches(t: Test): Promise<void> {
   await t.test(
     'a delayed event arrives without healing, and a fault for another kind has no effect',
     async (t) => {
-      const watch = await startWatch(server, { resourceVersion: await revision() });
+      const watch = await startWatch(server, { resourceVersion: await syncRevision() });
       t.teardown(watch.stop);
       injectFault(t, { effect: 'lagWatch', resource: 'secrets', delayMs });
       injectFault(t, { effect: 'lagWatch', resource: 'configmaps', delayMs: 200 });
@@ -238,10 +238,10 @@ async function testWatches(t: Test): Promise<void> {
 
 async function testStaleLists(t: Test): Promise<void> {
   await createConfigMap('old');
-  const revisionBefore = await revision();
+  const revisionBefore = await syncRevision();
   const fault = injectFault(t, { effect: 'staleList', resource: 'configmaps' });
   await server.call('DELETE', `${configMapsPath}/old`);
-  const revisionAfter = await revision();
+  const revisionAfter = await syncRevision();
   const fieldSelector = 'metadata.name=old';
   const countListed = async (query: Record<string, string>) =>
     (await server.call('GET', configMapsPath, { query: { ...query, fieldSelector } })).at('items.length');

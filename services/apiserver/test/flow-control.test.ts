@@ -8,8 +8,8 @@ import { PriorityLevel, type Release } from '../src/flow/priority-level.js';
 import { seatsOf } from '../src/flow/seats.js';
 import { dealHand } from '../src/flow/shuffle-sharding.js';
 import { flowControlObjects } from '../src/objects/bootstrap-objects.js';
-import { requestInfo } from '../src/request/request-info.js';
-import { admin, eventually, readyServer } from './harness.js';
+import { parseRequestInfo } from '../src/request/request-info.js';
+import { admin, eventually, startReadyServer } from './harness.js';
 
 /** API priority and fairness (KEP-1040). */
 
@@ -62,7 +62,7 @@ t.test('the matching FlowSchema with the lowest precedence applies', async (t) =
     ['jane', [authenticatedGroup], 'GET', '/api/v1/namespaces/a/pods', 'global-default'],
   ];
   for (const [name, groups, method, path, expectedSchema] of cases) {
-    const info = requestInfo(method, path, {});
+    const info = parseRequestInfo(method, path, {});
     t.equal(classifier.find({ name, groups }, info)?.schema.metadata.name, expectedSchema, `${name} ${path}`);
   }
 });
@@ -97,7 +97,7 @@ t.test('priority levels share seats: they lend unused ones, and get them back', 
 
 t.test('lists occupy seats by the number of their objects', async (t) => {
   const seats = (path: string, query: Readonly<Record<string, string[]>>, stored: number) =>
-    seatsOf(requestInfo('GET', path, query), query, { levelSeats: 100, count: () => stored });
+    seatsOf(parseRequestInfo('GET', path, query), query, { levelSeats: 100, count: () => stored });
   t.equal(seats('/api/v1/pods', {}, 50), 1);
   t.equal(seats('/api/v1/pods', {}, 450), 5);
   t.equal(seats('/api/v1/pods', {}, 100_000), 15);
@@ -117,7 +117,7 @@ const makeLevelConfig = (type: 'Queue' | 'Reject'): PriorityLevelConfiguration =
 function createLevel(type: 'Queue' | 'Reject', limit: number) {
   const simulation = createSimulation({ seed: 1 });
   const rejectionReasons: string[] = [];
-  const observer = { rejected: (_schema: string, reason: string) => rejectionReasons.push(reason), waited: () => {} };
+  const observer = { onRejected: (_schema: string, reason: string) => rejectionReasons.push(reason), waited: () => {} };
   const level = new PriorityLevel(simulation.world('a'), makeLevelConfig(type), observer);
   level.seatLimit = limit;
   const acquire = (who: string, seats = 1, signal = new AbortController().signal) =>
@@ -195,25 +195,25 @@ t.test('a streamed response holds its seats until it is read or the request time
     yield { bytes: new Uint8Array(1), trace: undefined };
     await world.timers.sleep(100_000);
   }
-  let released = 0;
+  let releaseCount = 0;
   const release = () => {
-    released += 1;
+    releaseCount += 1;
   };
   const { signal } = new AbortController();
   const wrappedBody = holdSeatsUntilRead(world, body(), { release, signal, timeoutMs: 60_000 });
-  const reading = (async () => {
+  const readFinished = (async () => {
     for await (const _ of wrappedBody);
   })();
   await simulation.run({ untilMs: 59_000 });
-  t.equal(released, 0);
+  t.equal(releaseCount, 0);
   await simulation.run({ untilMs: 61_000 });
-  t.equal(released, 1);
+  t.equal(releaseCount, 1);
   await simulation.run({ untilMs: 101_000 });
-  await reading;
+  await readFinished;
 });
 
 t.test('flow control in a running server', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const { call } = server;
   const flowControlPath = '/apis/flowcontrol.apiserver.k8s.io/v1';
@@ -273,7 +273,7 @@ t.test('flow control in a running server', async (t) => {
 });
 
 t.test('the status of a FlowSchema shows whether its priority level is missing', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const { call } = server;
   const flowControlPath = '/apis/flowcontrol.apiserver.k8s.io/v1';

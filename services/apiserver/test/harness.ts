@@ -178,8 +178,8 @@ async function callApiserver(
   const text = Buffer.from(response.body).toString();
   const isJson = response.headers['content-type']?.startsWith('application/json') === true;
   const json: unknown = isJson ? JSON.parse(text) : undefined;
-  const { code, headers: responseHeaders, body: raw } = response;
-  return { code, headers: responseHeaders, text, bytes: raw, json, at: (fieldPath) => pick(json, fieldPath) };
+  const { code, headers: responseHeaders, body: responseBytes } = response;
+  return { code, headers: responseHeaders, text, bytes: responseBytes, json, at: (fieldPath) => pick(json, fieldPath) };
 }
 
 /** Waits until `condition` is true. Fails after ten seconds. */
@@ -192,7 +192,7 @@ export async function eventually(description: string, condition: () => boolean |
 }
 
 /** Starts an apiserver and waits until it is ready. */
-export async function readyServer(
+export async function startReadyServer(
   store?: FaultyStore,
   name?: string,
   tokens?: TokenConfig,
@@ -208,5 +208,5 @@ export function startServerWithVersion(
   kubernetesVersion = newestVersion,
   store?: FaultyStore,
 ): Promise<TestServer> {
-  return readyServer(store, undefined, undefined, { kubernetesVersion });
+  return startReadyServer(store, undefined, undefined, { kubernetesVersion });
 }

@@ -4,11 +4,11 @@ import { spawn, spawnSync } from 'node:child_process';
 import { accessSync, constants, existsSync, readdirSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
-import { readyServer } from './harness.js';
+import { startReadyServer } from './harness.js';
 
 const commandTimeoutMs = 20_000;
 
-interface Result {
+interface CommandResult {
   readonly code: number | null;
   readonly stdout: string;
   readonly stderr: string;
@@ -49,7 +49,7 @@ function isExecutable(path: string): boolean {
 }
 
 function runKubectl(path: string, args: readonly string[], options: { cwd: string; kubeconfig: string }) {
-  return new Promise<Result>((resolve, reject) => {
+  return new Promise<CommandResult>((resolve, reject) => {
     const env = { ...process.env, KUBECONFIG: options.kubeconfig, HOME: options.cwd };
     const child = spawn(path, args, { cwd: options.cwd, env, timeout: commandTimeoutMs });
     let stdout = '';
@@ -144,7 +144,7 @@ t.test('stock kubectl', async (t) => {
     return void t.pass(t.name, {
       skip: 'needs kubectl 1.27 or newer (https://kubernetes.io/docs/tasks/tools/)',
     });
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const kubeconfig = server.kubeconfig('admin');
   const manifestPath = join(server.directory, 'manifest.yaml');

@@ -3,11 +3,11 @@
 
 import { Metrics } from '@kubelab/telemetry';
 import t from 'tap';
-import { EventQueue, queueMax } from '../src/endpoints/event-queue.js';
+import { EventQueue, queuedEventsMax } from '../src/endpoints/event-queue.js';
 import { createInProcessTransport } from '../src/index.js';
 import { readTimeoutMs, withRequestTimeout } from '../src/request/request-timeout.js';
 import { RevisionCheck } from '../src/storage/revision-check.js';
-import { admin, eventually, readyServer } from './harness.js';
+import { admin, eventually, startReadyServer } from './harness.js';
 
 t.test('a request may set a shorter timeout, as a Go duration', async (t) => {
   const cases: readonly (readonly [string, number | RegExp])[] = [
@@ -30,7 +30,7 @@ t.test('a request may set a shorter timeout, as a Go duration', async (t) => {
 t.test('a slow watcher is disconnected with an error, and its buffered events are freed', async (t) => {
   const queue = new EventQueue();
   queue.onOverflow = () => queue.finish(Buffer.from('too slow'));
-  for (let index = 0; index <= queueMax; index += 1) queue.push(Buffer.from('event'), undefined);
+  for (let index = 0; index <= queuedEventsMax; index += 1) queue.push(Buffer.from('event'), undefined);
   const receivedEvents: string[] = [];
   for await (const { bytes } of queue.drain()) receivedEvents.push(Buffer.from(bytes).toString());
   t.strictSame(receivedEvents, ['too slow']);
@@ -42,7 +42,7 @@ t.test('events bypass the queue only while its reader waits, so they keep their 
   const push = (text: string) => queue.push(Buffer.from(text), undefined);
   queue.take = ({ bytes }) => `${bytes}` !== 'large' && receivedEvents.push(`taken ${bytes}`) > 0;
   push('early');
-  const reading = (async () => {
+  const readerDone = (async () => {
     for await (const { bytes } of queue.drain()) receivedEvents.push(`read ${bytes}`);
   })();
   await new Promise(setImmediate);
@@ -50,21 +50,21 @@ t.test('events bypass the queue only while its reader waits, so they keep their 
   await new Promise(setImmediate);
   push('last');
   queue.finish(undefined);
-  await reading;
+  await readerDone;
   t.strictSame(receivedEvents, ['read early', 'taken first', 'read large', 'read behind', 'taken last']);
 });
 
 t.test('concurrent reads share a revision request, unless it is already in flight', async (t) => {
-  const responses: ((revision: number) => void)[] = [];
-  const revisionCheck = new RevisionCheck(() => new Promise((resolve) => responses.push(resolve)));
+  const pendingResolvers: ((revision: number) => void)[] = [];
+  const revisionCheck = new RevisionCheck(() => new Promise((resolve) => pendingResolvers.push(resolve)));
   const firstRead = revisionCheck.getCurrent();
   const [secondRead, third] = [revisionCheck.getCurrent(), revisionCheck.getCurrent()];
-  t.equal(responses.length, 1);
-  responses[0]?.(5);
+  t.equal(pendingResolvers.length, 1);
+  pendingResolvers[0]?.(5);
   t.equal(await firstRead, 5);
   await new Promise((resolve) => setImmediate(resolve));
-  t.equal(responses.length, 2, 'later callers wait for a second request');
-  responses[1]?.(7);
+  t.equal(pendingResolvers.length, 2, 'later callers wait for a second request');
+  pendingResolvers[1]?.(7);
   t.strictSame(await Promise.all([secondRead, third]), [7, 7]);
   const failingCheck = new RevisionCheck(() => Promise.reject(new Error('away')));
   await t.rejects(failingCheck.getCurrent(), /away/);
@@ -87,7 +87,7 @@ t.test('metrics: cumulative buckets, escaped labels, a bound on series', async (
 });
 
 t.test('under load', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const { call, world } = server;
 

@@ -8,12 +8,12 @@ import { loadTls } from '@kubelab/pki';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import t from 'tap';
-import { pick, readyServer } from './harness.js';
+import { pick, startReadyServer } from './harness.js';
 
 // Own process: this file tests clients that connect with a kubeconfig, including an external program that a
 // component runs ("hosts"). That program's watchdog kills the host's process group, so other test files must
 // not share this process.
-const server = await readyServer();
+const server = await startReadyServer();
 t.teardown(() => server.stop());
 const { world, directory, apiserver } = server;
 const telemetry = silentTelemetry(world, 'test', 'test');
@@ -22,7 +22,7 @@ await server.call('POST', accountsPath, { body: { metadata: { name: 'robot' } } 
 const token = String(
   (await server.call('POST', `${accountsPath}/robot/token`, { body: { spec: {} } })).at('status.token'),
 );
-const robot = 'system:serviceaccount:default:robot';
+const robotUser = 'system:serviceaccount:default:robot';
 const url = `https://127.0.0.1:${apiserver.secureAddress.port}`;
 
 const openTransport = async (path: string) =>
@@ -57,11 +57,11 @@ t.test('a kubeconfig provides certificates and tokens, inline or in adjacent fil
     await userOf(writeKubeconfig({ 'client-certificate': 'admin.crt', 'client-key': 'admin.key' })),
     'kubernetes-admin',
   );
-  t.equal(await userOf(writeKubeconfig({ token })), robot);
-  t.equal(await userOf(writeKubeconfig({ tokenFile: 'token' })), robot);
+  t.equal(await userOf(writeKubeconfig({ token })), robotUser);
+  t.equal(await userOf(writeKubeconfig({ tokenFile: 'token' })), robotUser);
   const wrongNameClient = new Client(await openTransport(writeKubeconfig({ token }, { 'tls-server-name': 'other' })));
   await t.rejects(wrongNameClient.for(namespaceKind).list(), { code: 503, message: /cannot be reached.*altnames/ });
-  t.equal(await userOf(writeKubeconfig({ token }, { 'tls-server-name': '127.0.0.1' })), robot);
+  t.equal(await userOf(writeKubeconfig({ token }, { 'tls-server-name': '127.0.0.1' })), robotUser);
   await t.rejects(userOf(writeKubeconfig({ token }, { 'tls-server-name': '127.9.9.9' })), /altnames/);
 });
 
@@ -105,7 +105,7 @@ t.test("a hosted program gets its host's identity only with the token in its kub
   t.equal(await userOf(kubeconfigPath), 'kubernetes-admin');
   const { cluster } = JSON.parse(Buffer.from(await world.disk.readFile(kubeconfigPath)).toString())
     .clusters[0];
-  t.equal(await userOf(writeKubeconfig({ token }, cluster)), robot);
+  t.equal(await userOf(writeKubeconfig({ token }, cluster)), robotUser);
   t.equal(await userOf(writeKubeconfig({ token: 'wrong' }, cluster)), 401);
   t.equal(await userOf(writeKubeconfig({}, cluster)), 401);
 });

@@ -1,6 +1,6 @@
-import { readyServer } from './harness.js';
+import { startReadyServer } from './harness.js';
 
 // For manual tests with kubectl: starts an apiserver with an in-memory store.
-const server = await readyServer();
+const server = await startReadyServer();
 process.stdout.write(`${server.kubeconfig('admin')}\n${server.kubeconfig('reader')}\n`);
 process.once('SIGTERM', () => void server.stop().then(() => process.exit(0)));

@@ -9,7 +9,7 @@ const knownOrigins: readonly FaultOrigin[] = ['command', 'page', 'object', 'scen
  * Maximum number of fault records queued for a streaming client. A client that reads too slowly is
  * disconnected and has to start again.
  */
-const pendingMax = 10_000;
+const pendingRecordsMax = 10_000;
 const ignoredFlagsMax = 64;
 
 /**
@@ -44,21 +44,21 @@ export function createChaosService(engine: ChaosEngine): WireService {
 
 /** Sends all current records, then each record that changes, in order. */
 async function streamRecords(engine: ChaosEngine, stream: WireStream): Promise<void> {
-  let pending: FaultRecord[] = [];
+  let pendingRecords: FaultRecord[] = [];
   let wake: () => void = () => undefined;
   const stop = engine.follow((record) => {
-    pending.push(record);
-    if (pending.length > pendingMax)
+    pendingRecords.push(record);
+    if (pendingRecords.length > pendingRecordsMax)
       stream.fail(new WireError('resourceExhausted', 'the client reads the stream too slowly'));
     wake();
   });
   stream.signal.addEventListener('abort', () => wake(), { once: true });
-  pending = [...engine.list(), ...pending];
+  pendingRecords = [...engine.list(), ...pendingRecords];
   try {
     while (!stream.signal.aborted) {
-      for (const record of pending.splice(0)) stream.send({ head: record, payload: noBytes });
+      for (const record of pendingRecords.splice(0)) stream.send({ head: record, payload: noBytes });
       await stream.writable();
-      if (pending.length > 0 || stream.signal.aborted) continue;
+      if (pendingRecords.length > 0 || stream.signal.aborted) continue;
       await new Promise<void>((resolve) => {
         wake = resolve;
       });

@@ -4,7 +4,7 @@ import {
   dialWire,
   type MaybeLive,
   noBytes,
-  PerEntry,
+  ResourceMap,
   type WireClient,
   type WireContext,
   WireError,
@@ -37,11 +37,11 @@ interface LazyConnection {
  */
 export class ComponentCalls {
   readonly addresses: Addresses;
-  readonly #connections: PerEntry<Address, LazyConnection>;
+  readonly #connections: ResourceMap<Address, LazyConnection>;
 
   constructor(context: WireContext, tls: TlsMaterial, addresses: Addresses) {
     this.addresses = addresses;
-    this.#connections = new PerEntry(addresses, (name, address) => {
+    this.#connections = new ResourceMap(addresses, (name, address) => {
       let client: WireClient | undefined;
       return {
         client: () => {

@@ -1,10 +1,10 @@
-import { type Effect, type ProcessHold, processHoldOf } from '@kubelab/chaos';
+import { type Effect, type CombinedProcessEffect, combineProcessEffects } from '@kubelab/chaos';
 import type { ComponentFaults, DiskFault, DnsFault } from '@kubelab/component';
 import type { LinkFault as WireFault } from '@kubelab/wire';
 import type { AppliedFaults } from './state-file.js';
 
 /** The faults that one component should have at the moment. */
-export interface DesiredFaults extends ProcessHold {
+export interface DesiredFaults extends CombinedProcessEffect {
   /** Whether the component's certificate should be expired. */
   readonly hasExpiredCertificate: boolean;
   readonly linkFaults: ReadonlyMap<string, readonly WireFault[]>;
@@ -45,7 +45,7 @@ export function desiredFaultsOf(name: string, effects: readonly Effect[]): Desir
       case 'down':
       case 'asleep':
       case 'certificate':
-        break; // Handled after the loop, by `processHoldOf` and `hasExpiredCertificate`.
+        break; // Handled after the loop, by `combineProcessEffects` and `hasExpiredCertificate`.
       case 'kill':
       case 'restart':
       case 'crash':
@@ -56,7 +56,7 @@ export function desiredFaultsOf(name: string, effects: readonly Effect[]): Desir
     }
   }
   const hasExpiredCertificate = componentEffects.some(({ kind }) => kind === 'certificate');
-  return { ...processHoldOf(componentEffects), hasExpiredCertificate, linkFaults, disk, skewMs, dns, traffic };
+  return { ...combineProcessEffects(componentEffects), hasExpiredCertificate, linkFaults, disk, skewMs, dns, traffic };
 }
 
 function mergeDiskFaults(fault: DiskFault | undefined, other: DiskFault): DiskFault {
@@ -75,7 +75,7 @@ export interface DebugCall {
  * Returns the calls that change a component's faults from the actual to the desired ones, or an empty list if
  * they match. Ignores links that are not in `ownedFaults`, because the engine did not set their faults. Pure.
  */
-export function reconcileCalls(
+export function planDebugCalls(
   desired: DesiredFaults,
   actual: ComponentFaults,
   ownedFaults: AppliedFaults,

@@ -12,7 +12,7 @@ import {
   kindOf,
   type Link,
   type LookupResults,
-  type Resolver,
+  type TargetResolver,
   roleOf,
   type TrafficFault,
   trafficCarriers,
@@ -37,9 +37,9 @@ export interface ClusterView {
  * `unavailable` if there is no leader at the moment. Pure.
  */
 export function resolveEffects(fault: Fault, cluster: ClusterView): readonly Effect[] {
-  const effects = faultTypeOf(fault.kind).effects(fault, resolverOf(cluster));
+  const effects = faultTypeOf(fault.kind).effects(fault, createResolver(cluster));
   if (!isTrafficFault(fault)) return effects;
-  requireSelectors(fault);
+  validateSelectors(fault);
   if (effects.length > 0) return effects;
   throw new FaultError(
     'fault.kind',
@@ -52,10 +52,10 @@ export function resolveEffects(fault: Fault, cluster: ClusterView): readonly Eff
  * resolveEffects(). Pure.
  */
 export function warningsOf(fault: Fault, cluster: ClusterView): readonly string[] {
-  return faultTypeOf(fault.kind).warnings?.(fault, resolverOf(cluster)) ?? [];
+  return faultTypeOf(fault.kind).warnings?.(fault, createResolver(cluster)) ?? [];
 }
 
-function resolverOf(cluster: ClusterView): Resolver {
+function createResolver(cluster: ClusterView): TargetResolver {
   return {
     instanceNames: cluster.instanceNames,
     site: cluster.site,
@@ -69,7 +69,7 @@ function resolverOf(cluster: ClusterView): Resolver {
  * Rejects an invalid selector early: a component receives all its faults as one list, and one invalid
  * selector would make it reject the whole list.
  */
-function requireSelectors(fault: TrafficFault): void {
+function validateSelectors(fault: TrafficFault): void {
   if (!('from' in fault)) return;
   for (const side of ['from', 'to'] as const) {
     try {

@@ -17,7 +17,7 @@ import type { FaultEngine } from './fault-controller.js';
 export { FaultController, type FaultObject, faultKind } from './fault-controller.js';
 
 /** How often an active fault's hit count is copied to its record. */
-const pollMs = 100;
+const pollIntervalMs = 100;
 /** The number of past faults that are kept. */
 const healedRecordsMax = 200;
 
@@ -84,7 +84,7 @@ export class EmbeddedEngine implements FaultEngine {
       hits: appliedFault.hits,
       warnings: appliedFault.warnings,
     };
-    const faultTimers = [timers.setInterval(() => this.#update(id, appliedFault), pollMs)];
+    const faultTimers = [timers.setInterval(() => this.#update(id, appliedFault), pollIntervalMs)];
     if (durationMs !== undefined) faultTimers.push(timers.setTimeout(() => void this.heal(id), durationMs));
     this.#records.set(id, record);
     this.#activeFaults.set(id, { appliedFault, timers: faultTimers });

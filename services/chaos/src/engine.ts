@@ -17,7 +17,7 @@ import { applyFault, type InjectionDependencies } from './injection.js';
 import { blockingFaultOf, currentWarnings } from './overlaps.js';
 import type { ProcessControl } from './process-control.js';
 import { isLasting, Reconciler } from './reconciler.js';
-import { reconfigured } from './reconfigure.js';
+import { adaptToComponents } from './reconfigure.js';
 import { instancesOf, isSupportingEffect, type ResolveDependencies, readFault, resolveFault } from './resolve.js';
 import { type EngineState, type FaultEntry, isActive, type StateStorage } from './state-file.js';
 import { healUntrackedFaults } from './sweep.js';
@@ -78,16 +78,16 @@ export class ChaosEngine {
       store: this.#store,
       onActivity: this.#recordActivities.bind(this),
     });
-    this.#reconfigure();
+    this.#adaptToComponents();
     this.#stopFollowing = onChange(calls.addresses, () => {
-      if (this.#reconfigure()) this.#scheduleCheck();
+      if (this.#adaptToComponents()) this.#scheduleCheck();
     });
   }
 
   /** Starts the engine with the faults that were saved before its last exit. */
   static async start(dependencies: EngineDependencies): Promise<ChaosEngine> {
     const engine = new ChaosEngine(dependencies, await dependencies.stateFile.read());
-    await engine.#resume();
+    await engine.#resumeFaults();
     engine.#scheduleCheck();
     return engine;
   }
@@ -131,9 +131,9 @@ export class ChaosEngine {
   async inject(faultInput: unknown, options: InjectOptions): Promise<FaultRecord> {
     const { origin, reason, object, ignoredFlags = [] } = options;
     const fault = readFault(faultInput);
-    const { effects, selected, ...resolved } = await resolveFault(this.#dependencies, fault);
+    const { effects, selected, ...resolution } = await resolveFault(this.#dependencies, fault);
     const flagWarnings = ignoredFlags.map((flag) => `${flag} does not apply to ${fault.kind} and was ignored`);
-    const warnings = [...flagWarnings, ...resolved.warnings];
+    const warnings = [...flagWarnings, ...resolution.warnings];
     await this.#beforeFaultHook();
     const newRecord: Omit<FaultRecord, 'id'> = {
       fault,
@@ -274,7 +274,7 @@ export class ChaosEngine {
    * Continues the faults of an earlier engine: restarts the timers of active ones, and repeats unfinished
    * injections unless they killed or restarted the engine itself.
    */
-  async #resume(): Promise<void> {
+  async #resumeFaults(): Promise<void> {
     const nowMs = this.#dependencies.world.clock.nowMs();
     for (const { record, ending } of this.#store.unfinished) {
       const hasExpired = record.injectedAtMs + (record.fault.durationMs ?? Number.POSITIVE_INFINITY) <= nowMs;
@@ -301,9 +301,9 @@ export class ChaosEngine {
    * Adapts the unfinished faults to added or removed components, and returns whether any has changed. A fault
    * that has no effects left ends at the next check.
    */
-  #reconfigure(): boolean {
+  #adaptToComponents(): boolean {
     const { calls, log } = this.#dependencies;
-    const changedEntries = this.#store.unfinished.flatMap((entry) => reconfigured(entry, calls.componentNames) ?? []);
+    const changedEntries = this.#store.unfinished.flatMap((entry) => adaptToComponents(entry, calls.componentNames) ?? []);
     for (const entry of changedEntries) {
       const { id, text } = entry.record;
       log.info({ id, fault: text }, 'components affected by the fault were added or removed');
@@ -364,19 +364,19 @@ export class ChaosEngine {
     const effects = entry.effects.filter((effect) => !isSupportingEffect(record.fault, effect));
     const awaitedEffects = effects.filter((effect) => !isLasting(effect) || ending);
     const isOngoing = !ending && effects.some(isLasting);
-    const recovered = await Promise.all(awaitedEffects.map((effect) => this.#hasRecovered(effect, entry)));
+    const recoveryResults = await Promise.all(awaitedEffects.map((effect) => this.#hasRecovered(effect, entry)));
     const latestEntry = this.#store.get(record.id);
     // A concurrent check has already changed the record.
     if (latestEntry?.record.state !== record.state || latestEntry.ending !== ending) return;
     const obstacles = [
       ...instancesOf(effects).flatMap((name) => problems.get(name) ?? []),
-      ...instancesOf(awaitedEffects.filter((_, index) => ending && !recovered[index])).flatMap((name) => {
+      ...instancesOf(awaitedEffects.filter((_, index) => ending && !recoveryResults[index])).flatMap((name) => {
         const blockingFault = blockingFaultOf(name, this.#store.activeEntries);
         return blockingFault === undefined ? [] : `${name} cannot undo this fault until ${blockingFault} is healed`;
       }),
     ];
     const error = obstacles.length === 0 ? undefined : obstacles.join('; ');
-    if (error === undefined && !isOngoing && recovered.every((hasRecovered) => hasRecovered)) {
+    if (error === undefined && !isOngoing && recoveryResults.every((hasRecovered) => hasRecovered)) {
       const healedAtMs = this.#dependencies.world.clock.nowMs();
       await this.#updateRecord(record.id, { state: 'healed', healedAtMs, error: undefined });
       return;

@@ -38,9 +38,9 @@ import { WireError } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { ChaosEngine } from './engine.js';
-import { injectionKey, planObject } from './plan-object.js';
+import { injectionKey, planFaultObject } from './plan-object.js';
 
-const retryMs = 1_000;
+const retryDelayMs = 1_000;
 const workers = 4;
 
 export interface FaultObject extends KubeObject {
@@ -148,7 +148,7 @@ export class FaultController {
           { error: error.message },
           'the CustomResourceDefinition for faults could not be created; retrying',
         );
-        await world.timers.sleep(retryMs);
+        await world.timers.sleep(retryDelayMs);
       }
     }
     return false;
@@ -182,7 +182,7 @@ export class FaultController {
   async #injectIfDue(object: FaultObject, faultSpec: ParsedFaultSpec): Promise<ReconcileResult | undefined> {
     const { world, engine } = this.#dependencies;
     const uid = object.metadata.uid ?? '';
-    const planInput = () => ({
+    const buildPlanInput = () => ({
       uid,
       createdAtMs: Date.parse(object.metadata.creationTimestamp ?? ''),
       schedule: faultSpec.schedule,
@@ -200,7 +200,7 @@ export class FaultController {
       faultSpec.schedule.everyMs === undefined
     )
       return undefined;
-    const { dueInjection } = planObject(planInput());
+    const { dueInjection } = planFaultObject(buildPlanInput());
     let rejection: WireError | undefined;
     if (dueInjection !== undefined) {
       try {
@@ -211,7 +211,7 @@ export class FaultController {
         rejection = error;
       }
     }
-    const { status, recheckAfterMs, dueInjection: stillDue } = planObject(planInput());
+    const { status, recheckAfterMs, dueInjection: stillDue } = planFaultObject(buildPlanInput());
     if (rejection !== undefined && stillDue !== undefined) {
       // The engine rejected the fault without recording it. Retry if the reason is temporary.
       const isTemporary = rejection.code === 'unavailable';
@@ -219,7 +219,7 @@ export class FaultController {
         phase: isTemporary ? 'Pending' : 'Failed',
         message: rejection.message,
       });
-      const requeueAfterMs = isTemporary ? retryMs : faultSpec.schedule.everyMs;
+      const requeueAfterMs = isTemporary ? retryDelayMs : faultSpec.schedule.everyMs;
       return requeueAfterMs === undefined ? undefined : { requeueAfterMs };
     }
     const { record, phase, message } = status;
@@ -276,7 +276,7 @@ export class FaultController {
       const [unhealed] = notHealed;
       if (unhealed === undefined) continue;
       await this.#writeStatus(object, { phase: 'Injected', message: `not healed yet: ${unhealed.why}` });
-      return { requeueAfterMs: retryMs };
+      return { requeueAfterMs: retryDelayMs };
     }
     const otherFinalizers = finalizers.filter((finalizer) => finalizer !== faultFinalizer);
     await this.#faultClient

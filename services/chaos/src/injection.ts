@@ -39,15 +39,15 @@ async function applyLastingEffects(reconciler: Reconciler, { record, effects }: 
   // First update the components that only help to enforce the fault (see `isSupportingEffect`). Otherwise a kube-proxy
   // could acknowledge data for a pod that is already isolated.
   await reconcileAll(instancesOf(effects).filter((name) => !targetNames.includes(name)));
-  const results = await reconcileAll(targetNames);
-  const problems = results.filter((problem) => problem !== undefined);
+  const problemPerTarget = await reconcileAll(targetNames);
+  const problems = problemPerTarget.filter((problem) => problem !== undefined);
   const isRequiredTarget = (name: string | undefined) =>
     isStrict(record.fault) &&
     effects.some(({ kind, at }) => at === name && kind !== 'link' && kind !== 'proxyCut');
   const hasNodeGoneDown = effects.some(
-    (effect) => effect.kind === 'down' && effect.wholeNode && results[targetNames.indexOf(effect.at)] === undefined,
+    (effect) => effect.kind === 'down' && effect.wholeNode && problemPerTarget[targetNames.indexOf(effect.at)] === undefined,
   );
-  const hasRequiredTargetFailed = results.some((problem, index) => problem !== undefined && isRequiredTarget(targetNames[index]));
+  const hasRequiredTargetFailed = problemPerTarget.some((problem, index) => problem !== undefined && isRequiredTarget(targetNames[index]));
   // The injection fails if all targets failed, or if a required target failed. In the second case, it counts
   // as partial instead if a whole node has already gone down, because the loss of its pods cannot be undone.
   if ((hasRequiredTargetFailed && !hasNodeGoneDown) || (targetNames.length > 0 && problems.length === targetNames.length))

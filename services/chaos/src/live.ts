@@ -85,15 +85,15 @@ export function startLive(dependencies: LiveDependencies): {
 
 /** Notifies the verdict whenever a fault changes, and adds a report to each fault that has ended. */
 function reportFaults({ engine, context }: LiveDependencies, verdict: LiveVerdict): () => void {
-  const reported = new Set(
+  const reportedIds = new Set(
     engine.list().flatMap(({ id, healedAtMs }) => (healedAtMs === undefined ? [] : [id])),
   );
   for (const record of engine.list()) verdict.faultChanged(record);
   engine.setBeforeFaultHook(() => verdict.beforeFault());
   return engine.follow((record) => {
     verdict.faultChanged(record);
-    if (record.state !== 'healed' || record.report !== undefined || reported.has(record.id)) return;
-    reported.add(record.id);
+    if (record.state !== 'healed' || record.report !== undefined || reportedIds.has(record.id)) return;
+    reportedIds.add(record.id);
     verdict
       .report(record)
       .then((report) => engine.attachReport(record.id, report))

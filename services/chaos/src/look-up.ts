@@ -61,16 +61,16 @@ export async function lookUp(
   const factsByNode = new Map(
     await Promise.all(nodesToInspect.map(async (node) => [node, await inspectNode(calls, node)] as const)),
   );
-  const peers = new Map(
+  const peersByService = new Map(
     await Promise.all(
-      (lookups.services ?? []).map(async (name) => [name, await peersOf(client, name)] as const),
+      (lookups.services ?? []).map(async (name) => [name, await findServicePeers(client, name)] as const),
     ),
   );
   return {
     pods: (target) => podsByTarget.get(target) ?? [],
     nodes: (target) => nodesByTarget.get(target) ?? [],
     nodeFacts: (node) => factsByNode.get(node) ?? `${node} was not inspected`,
-    peers: (service) => peers.get(service) ?? [],
+    peers: (service) => peersByService.get(service) ?? [],
   };
 }
 
@@ -142,9 +142,9 @@ function isNodeFacts(value: unknown): value is NodeFacts {
  * Returns the addresses and ports of a Service and its endpoints. If the Service cannot be read, the list is
  * empty, which the fault type reports as an error or a warning.
  */
-async function peersOf(client: Client, service: ClusterService): Promise<Peer[]> {
+async function findServicePeers(client: Client, service: ClusterService): Promise<Peer[]> {
   const { namespace, name } = clusterServices[service];
-  const pairs = (addresses: readonly string[] = [], ports: readonly { readonly port: number }[] = []) =>
+  const toPeers = (addresses: readonly string[] = [], ports: readonly { readonly port: number }[] = []) =>
     addresses
       .filter((range) => isIP(range) !== 0)
       .flatMap((range) => ports.map(({ port }) => ({ range, port })));
@@ -154,9 +154,9 @@ async function peersOf(client: Client, service: ClusterService): Promise<Peer[]>
       .for<EndpointSlice>(endpointSliceKind)
       .list({ namespace, labelSelector: `kubernetes.io/service-name=${name}` });
     return [
-      ...pairs(spec?.clusterIPs, spec?.ports),
+      ...toPeers(spec?.clusterIPs, spec?.ports),
       ...items.flatMap(({ endpoints, ports }) =>
-        pairs(
+        toPeers(
           endpoints?.flatMap(({ addresses }) => addresses),
           ports?.flatMap(({ port }) => (port ? { port } : [])),
         ),

@@ -11,9 +11,9 @@ export function blockingFaultOf(name: string, activeFaults: readonly FaultEntry[
 
 /** Returns the warnings from the injection, from the components, and about contradicting faults. */
 export function currentWarnings(entry: FaultEntry, activeFaults: readonly FaultEntry[]): string[] {
-  const reported = entry.effects.flatMap(({ at }) => entry.activities?.[at]?.warnings ?? []).sort();
+  const componentWarnings = entry.effects.flatMap(({ at }) => entry.activities?.[at]?.warnings ?? []).sort();
   const conflicts = activeFaults.flatMap((other) => describeConflict(entry, other) ?? describeConflict(other, entry) ?? []);
-  return [...new Set([...(entry.warnings ?? []), ...reported, ...conflicts])];
+  return [...new Set([...(entry.warnings ?? []), ...componentWarnings, ...conflicts])];
 }
 
 function describeConflict(affectedFault: FaultEntry, otherFault: FaultEntry): string | undefined {

@@ -39,7 +39,7 @@ export function injectionKey(uid: string, index: number): string {
  * Decides for the Fault controller whether a Fault object is due for injection, when to check it again, and
  * which status to report. Pure.
  */
-export function planObject({ uid, createdAtMs, schedule, status, records, nowMs }: PlanInput): ObjectPlan {
+export function planFaultObject({ uid, createdAtMs, schedule, status, records, nowMs }: PlanInput): ObjectPlan {
   const injectionIndexes = records.map(({ object = '' }) => Number(object.slice(uid.length + 1)));
   // The engine drops old records, so the injection count in the object's status can be higher.
   const injectionCount = Math.max(status.injections ?? 0, ...injectionIndexes.map((index) => index + 1));
@@ -69,7 +69,7 @@ function phaseOf(
   if (record === undefined && status.phase === 'Injected')
     return { phase: 'Healed', message: 'the fault is no longer in effect' };
   if (record === undefined) return { phase: status.phase ?? 'Pending', message: status.message ?? '' };
-  const phases = { injecting: 'Pending', active: 'Injected', healed: 'Healed', failed: 'Failed' } as const;
+  const phaseByState = { injecting: 'Pending', active: 'Injected', healed: 'Healed', failed: 'Failed' } as const;
   const message = [record.error ?? record.text, ...(record.warnings ?? [])].join('; ');
-  return { phase: phases[record.state], message };
+  return { phase: phaseByState[record.state], message };
 }

@@ -54,15 +54,15 @@ export function supervisorControl(
   options: { readonly address: Address; readonly tls: TlsMaterial },
 ): ProcessControl {
   const client = dialWire(context, { addresses: [options.address], tls: options.tls, to: 'supervisor' });
-  const query = async (method: string, head: object) =>
+  const callSupervisor = async (method: string, head: object) =>
     (await client.request(method, { head, payload: noBytes }, { deadlineMs })).head;
-  let pending: Promise<unknown> | undefined;
+  let pendingStatus: Promise<unknown> | undefined;
   /** The supervisor queries every component for its status, so concurrent calls share one request. */
   const status = () => {
-    pending ??= query('supervisor.status', {}).finally(() => {
-      pending = undefined;
+    pendingStatus ??= callSupervisor('supervisor.status', {}).finally(() => {
+      pendingStatus = undefined;
     });
-    return pending;
+    return pendingStatus;
   };
   /** Returns the state of the process before the action. */
   const sendAction = async (
@@ -70,17 +70,17 @@ export function supervisorControl(
     request: ProcessRequest & { readonly podsOnly?: true },
   ): Promise<unknown> => {
     try {
-      const { states } = propertiesOf(await query('supervisor.control', { action, ...request }));
+      const { states } = propertiesOf(await callSupervisor('supervisor.control', { action, ...request }));
       return Array.isArray(states) ? states[0] : undefined;
     } finally {
       // A status request from before the action must not serve later callers.
-      pending = undefined;
+      pendingStatus = undefined;
     }
   };
   const runAction = async (...request: Parameters<typeof sendAction>): Promise<void> =>
     void (await sendAction(...request));
   /** Concurrent calls for one component share a restart. */
-  const renewals = new Map<string, Promise<void>>();
+  const pendingRenewals = new Map<string, Promise<void>>();
   const statusOf = async (name: string) => {
     const response = await status();
     const components: unknown[] =
@@ -122,9 +122,9 @@ export function supervisorControl(
     hasExpiredCertificate: async (name) => typeof (await statusOf(name)).certificateExpired === 'string',
     renew: (name) => {
       const renewal =
-        renewals.get(name) ??
-        runAction('renew', { name, wholeNode: false }).finally(() => renewals.delete(name));
-      renewals.set(name, renewal);
+        pendingRenewals.get(name) ??
+        runAction('renew', { name, wholeNode: false }).finally(() => pendingRenewals.delete(name));
+      pendingRenewals.set(name, renewal);
       return renewal;
     },
     close: () => client.close(),

@@ -1,8 +1,8 @@
-import { type Effect, type FaultActivity, type PodsState, processHoldOf } from '@kubelab/chaos';
+import { type Effect, type FaultActivity, type PodsState, combineProcessEffects } from '@kubelab/chaos';
 import type { Logger } from '@kubelab/telemetry';
 import { WireError } from '@kubelab/wire';
 import type { ComponentCalls } from './component-calls.js';
-import { type DesiredFaults, desiredFaultsOf, hasWorldFault, reconcileCalls } from './desired.js';
+import { type DesiredFaults, desiredFaultsOf, hasWorldFault, planDebugCalls } from './desired.js';
 import type { FaultStore } from './fault-store.js';
 import type { ProcessControl, ProcessState } from './process-control.js';
 import type { AppliedFaults } from './state-file.js';
@@ -17,7 +17,7 @@ interface Update {
   readonly name: string;
   readonly desiredFaults: DesiredFaults;
   /** Throws OutdatedUpdate. Call it between reading a component's state and changing it. */
-  requireCurrent(): void;
+  throwIfOutdated(): void;
   setTraffic(): Promise<void>;
 }
 
@@ -47,8 +47,8 @@ export class Reconciler {
     const effects = dependencies.store.unfinished.flatMap((entry) => entry.effects);
     for (const effect of effects) {
       this.#recordApplied(effect.at, desiredFaultsOf(effect.at, [effect]));
-      const { process, pods } = processHoldOf([effect]);
-      if (process !== 'running' && pods !== this.#podsOf(effect.at)) this.#recordPods(effect.at, undefined);
+      const { process, pods } = combineProcessEffects([effect]);
+      if (process !== 'running' && pods !== this.#podsStateOf(effect.at)) this.#recordPodsState(effect.at, undefined);
     }
   }
 
@@ -63,7 +63,7 @@ export class Reconciler {
    * for the same component run one after the other.
    */
   reconcile(name: string): Promise<string | undefined> {
-    return this.#runSerially(name, () => this.#reconcile(name));
+    return this.#runSerially(name, () => this.#reconcileNow(name));
   }
 
   /** Updates the components that have no call in progress. */
@@ -115,8 +115,8 @@ export class Reconciler {
   #runSerially<T>(name: string, work: () => Promise<T>): Promise<T> {
     const result = (this.#queues.get(name) ?? Promise.resolve()).then(work);
     // The caller receives the error; the next call must run nevertheless.
-    const release = (): void => void (this.#queues.get(name) === turn && this.#queues.delete(name));
-    const turn = result.then(release, release);
+    const releaseQueue = (): void => void (this.#queues.get(name) === turn && this.#queues.delete(name));
+    const turn = result.then(releaseQueue, releaseQueue);
     this.#queues.set(name, turn);
     return result;
   }
@@ -124,19 +124,19 @@ export class Reconciler {
   #planUpdate(name: string): Update {
     const { store } = this.#dependencies;
     const entries = store.activeEntries.filter(({ effects }) => effects.some(({ at }) => at === name));
-    const requireCurrent = (): void => {
+    const throwIfOutdated = (): void => {
       const activeIds = new Set(store.activeEntries.map(({ record }) => record.id));
       if (!entries.every(({ record }) => activeIds.has(record.id))) throw new OutdatedUpdate();
     };
     const setTraffic = (): Promise<void> =>
       this.setTrafficFaults(name, () => {
-        requireCurrent();
+        throwIfOutdated();
         return trafficFaultsFor(name, entries);
       });
-    return { name, desiredFaults: this.#desiredFaultsOf(name), requireCurrent, setTraffic };
+    return { name, desiredFaults: this.#desiredFaultsOf(name), throwIfOutdated, setTraffic };
   }
 
-  async #reconcile(name: string): Promise<string | undefined> {
+  async #reconcileNow(name: string): Promise<string | undefined> {
     if (this.#dependencies.calls.addressOf(name) === undefined) {
       // A removed component has no faults left to heal.
       if (this.#appliedFaults.delete(name)) await this.#dependencies.store.trySave();
@@ -154,7 +154,7 @@ export class Reconciler {
       await this.#forgetHealed(name, desiredFaults);
       return undefined;
     } catch (error) {
-      if (error instanceof OutdatedUpdate) return this.#reconcile(name);
+      if (error instanceof OutdatedUpdate) return this.#reconcileNow(name);
       if (!(error instanceof WireError)) throw error;
       return `${name}: ${error.message}`;
     }
@@ -175,38 +175,38 @@ export class Reconciler {
   }
 
   /** Returns the state in which the engine has put a node's pods, or undefined if that is unknown. */
-  #podsOf(name: string): PodsState | undefined {
+  #podsStateOf(name: string): PodsState | undefined {
     const processFault = this.#appliedFaults.get(name)?.process;
     return processFault?.wholeNode === true ? processFault.pods : 'running';
   }
 
-  #recordPods(name: string, pods: PodsState | undefined): void {
+  #recordPodsState(name: string, pods: PodsState | undefined): void {
     const process = { wholeNode: pods !== 'running', pods };
     this.#appliedFaults.set(name, { ...(this.#appliedFaults.get(name) ?? noFaults), process });
   }
 
   /** Puts the process and its pods into the desired state. */
-  async #reconcileProcess({ name, desiredFaults, requireCurrent, setTraffic }: Update): Promise<void> {
+  async #reconcileProcess({ name, desiredFaults, throwIfOutdated, setTraffic }: Update): Promise<void> {
     const { processes, log } = this.#dependencies;
     if (!this.#appliedFaults.get(name)?.process) return;
     const state = await processes.getState(name);
-    if (state === desiredFaults.process && this.#podsOf(name) === desiredFaults.pods) return;
-    const affectsPods = this.#podsOf(name) !== 'running' || desiredFaults.pods !== 'running';
-    if (affectsPods) this.#recordPods(name, undefined);
+    if (state === desiredFaults.process && this.#podsStateOf(name) === desiredFaults.pods) return;
+    const affectsPods = this.#podsStateOf(name) !== 'running' || desiredFaults.pods !== 'running';
+    if (affectsPods) this.#recordPodsState(name, undefined);
     if (desiredFaults.process !== 'running') {
       log.info({ name, state, wanted: desiredFaults.process }, 'a component is stopped or paused');
       const { silencedBy } = desiredFaults;
       if (silencedBy !== undefined && state !== 'down') {
         await (silencedBy === name ? setTraffic() : this.#reconcileOrThrow(silencedBy));
       }
-      requireCurrent();
+      throwIfOutdated();
       await this.#stopOrPause(name, desiredFaults, state);
       if (affectsPods && desiredFaults.pods === 'running') await processes.setPods(name, 'running');
     } else if (state !== 'running') {
       // Resuming a kubelet also resumes its pods, but not the node's kube-proxy, which may have other faults.
       await processes.ensureRunning({ name, wholeNode: false });
     }
-    this.#recordPods(name, desiredFaults.pods);
+    this.#recordPodsState(name, desiredFaults.pods);
   }
 
   async #stopOrPause(
@@ -230,14 +230,14 @@ export class Reconciler {
     if (problem !== undefined) throw new WireError('unavailable', `waiting for ${problem}`);
   }
 
-  async #reconcileFaults({ name, desiredFaults, requireCurrent }: Update): Promise<void> {
+  async #reconcileFaults({ name, desiredFaults, throwIfOutdated }: Update): Promise<void> {
     const { calls, log } = this.#dependencies;
     const appliedFaults = this.#appliedFaults.get(name);
     if (appliedFaults === undefined) return;
-    const findNeededCalls = async () => reconcileCalls(desiredFaults, await calls.fetchFaults(name), appliedFaults);
+    const findNeededCalls = async () => planDebugCalls(desiredFaults, await calls.fetchFaults(name), appliedFaults);
     const debugCalls = await findNeededCalls();
     if (debugCalls.length === 0) return;
-    requireCurrent();
+    throwIfOutdated();
     try {
       for (const { method, head } of debugCalls) await calls.call(name, method, head);
       log.info({ name, calls: debugCalls }, 'faults set');

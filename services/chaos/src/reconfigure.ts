@@ -6,7 +6,7 @@ import type { FaultEntry } from './state-file.js';
  * is needed. Effects on removed components, and on links to them, are dropped, so that they never reach a
  * later component with the same name. Only traffic faults extend to new components. Pure.
  */
-export function reconfigured(entry: FaultEntry, componentNames: readonly string[]): FaultEntry | undefined {
+export function adaptToComponents(entry: FaultEntry, componentNames: readonly string[]): FaultEntry | undefined {
   const { record, effects, ending: isHealing } = entry;
   if (isTrafficFault(record.fault) && !isHealing) {
     const trafficEndpoints = effects.find((effect) => effect.kind === 'traffic')?.ends;
@@ -15,11 +15,11 @@ export function reconfigured(entry: FaultEntry, componentNames: readonly string[
     if (targets.join() === record.targets.join()) return undefined;
     return { ...entry, effects: updatedEffects, record: { ...record, targets } };
   }
-  const remains = (effect: Effect) =>
+  const stillApplies = (effect: Effect) =>
     effect.kind === 'pods' ||
     (componentNames.includes(effect.at) && (effect.kind !== 'link' || componentNames.includes(effect.to)));
-  if (effects.every(remains)) return undefined;
-  const remainingEffects = effects.filter(remains);
+  if (effects.every(stillApplies)) return undefined;
+  const remainingEffects = effects.filter(stillApplies);
   // `proxyCut` effects only stop kube-proxies from bypassing a partition, so they are dropped once no other
   // effect remains.
   return { ...entry, effects: remainingEffects.every(({ kind }) => kind === 'proxyCut') ? [] : remainingEffects };

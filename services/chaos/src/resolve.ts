@@ -21,7 +21,7 @@ export interface ResolveDependencies {
   readonly lookUp: (lookups: RequiredLookups) => Promise<LookupResults>;
 }
 
-interface Resolved {
+interface ResolvedFault {
   readonly effects: readonly Effect[];
   readonly selected: Pick<FaultRecord, 'targets' | 'pods' | 'nodes'>;
   readonly warnings: readonly string[];
@@ -36,11 +36,11 @@ export function readFault(value: unknown): Fault {
  * Resolves a fault's targets, such as "leader" or a label selector, to the components, nodes and pods that
  * currently match.
  */
-export async function resolveFault({ calls, lookUp }: ResolveDependencies, fault: Fault): Promise<Resolved> {
+export async function resolveFault({ calls, lookUp }: ResolveDependencies, fault: Fault): Promise<ResolvedFault> {
   const lookups = faultTypeOf(fault.kind).lookups?.(fault);
   const site = lookups && (await lookUp(lookups));
-  const roles = await rolesFor(calls, fault);
-  const cluster: ClusterView = { instanceNames: calls.componentNames, site, ...roles };
+  const roleHolders = await findRoleHolders(calls, fault);
+  const cluster: ClusterView = { instanceNames: calls.componentNames, site, ...roleHolders };
   const effects = withWireErrors(() => resolveEffects(fault, cluster));
   const matchedPods = lookups?.targets.flatMap((target) => site?.pods(target) ?? []) ?? [];
   const pods = [...new Map(matchedPods.map((pod) => [pod.uid, pod])).values()];
@@ -75,16 +75,16 @@ function hitsWholeNode(effect: Effect): boolean {
 }
 
 /** Finds the etcd leader and the active instances, but only for the roles that the fault mentions. */
-async function rolesFor(
+async function findRoleHolders(
   calls: ComponentCalls,
   fault: Fault,
 ): Promise<Pick<ClusterView, 'leader' | 'activeInstances'>> {
-  const requested = JSON.stringify(fault);
+  const faultJson = JSON.stringify(fault);
   const activeInstances = new Map<string, string>();
-  const leader = requested.includes('"leader"')
+  const leader = faultJson.includes('"leader"')
     ? await findInstanceWithRole(calls, 'etcd-raft', 'leader')
     : undefined;
-  for (const kind of electedKinds.filter((name) => requested.includes(`"active ${name}"`))) {
+  for (const kind of electedKinds.filter((name) => faultJson.includes(`"active ${name}"`))) {
     const name = await findInstanceWithRole(calls, kind, 'active');
     if (name !== undefined) activeInstances.set(kind, name);
   }

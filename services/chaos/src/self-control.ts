@@ -50,7 +50,7 @@ export async function callHeldComponent(
  * request to resume.
  */
 export function selfControl(context: WireContext, tls: TlsMaterial, calls: ComponentCalls): ProcessControl {
-  const queryHeld = async (
+  const callHoldPort = async (
     name: string,
     method: string,
     head: object,
@@ -61,7 +61,7 @@ export function selfControl(context: WireContext, tls: TlsMaterial, calls: Compo
     return callHeldComponent(context, { name, address, tls }, method, head, deadlineMs);
   };
   const readHeldState = async (name: string): Promise<unknown> => {
-    const response = await queryHeld(name, 'debug.status', {});
+    const response = await callHoldPort(name, 'debug.status', {});
     return isRecord(response) ? response.held : undefined;
   };
   const getState = async (name: string): Promise<ProcessState> => {
@@ -82,15 +82,15 @@ export function selfControl(context: WireContext, tls: TlsMaterial, calls: Compo
     await calls.call(name, 'debug.status', {}, actionDeadlineMs);
     await calls.call(name, 'debug.process', { action, wholeNode }, actionDeadlineMs);
   };
-  const requestHeld = async (name: string, action: string, wholeNode = false): Promise<void> => {
-    if ((await queryHeld(name, 'debug.process', { action, wholeNode }, actionDeadlineMs)) === undefined)
+  const requestOnHoldPort = async (name: string, action: string, wholeNode = false): Promise<void> => {
+    if ((await callHoldPort(name, 'debug.process', { action, wholeNode }, actionDeadlineMs)) === undefined)
       throw new WireError('unavailable', `${name} did not respond to the request to ${action}`);
   };
   /** Resolves when the helper process has released the hold port, which the next stop or pause needs. */
   const resume = async (name: string): Promise<void> => {
     const { clock, timers } = context.world;
     const untilMs = clock.monotonicMs() + holdPortDeadlineMs;
-    await requestHeld(name, 'resume');
+    await requestOnHoldPort(name, 'resume');
     while ((await readHeldState(name)) === 'asleep' && clock.monotonicMs() < untilMs)
       await timers.sleep(resumePollMs);
   };
@@ -103,8 +103,8 @@ export function selfControl(context: WireContext, tls: TlsMaterial, calls: Compo
     action: 'stop' | 'pause',
     actionIfStopped: string = action,
   ): Promise<void> => {
-    const { held, hasStopped } = propertiesOf(await queryHeld(name, 'debug.status', {}));
-    if (held === 'down' || hasStopped === true) return requestHeld(name, actionIfStopped, wholeNode);
+    const { held, hasStopped } = propertiesOf(await callHoldPort(name, 'debug.status', {}));
+    if (held === 'down' || hasStopped === true) return requestOnHoldPort(name, actionIfStopped, wholeNode);
     if (held === 'expired') throw createHeldError(name, held);
     if (held === 'asleep') await resume(name);
     await requestAction(name, action, wholeNode);
@@ -124,12 +124,12 @@ export function selfControl(context: WireContext, tls: TlsMaterial, calls: Compo
       stopOrPause({ name, wholeNode: pods === 'frozen' }, 'pause', pods === 'frozen' ? 'freezePods' : 'resumePods'),
     ensureRunning: async ({ name }) => {
       const currentState = await getState(name);
-      if (currentState === 'down') await queryHeld(name, 'debug.process', { action: 'start' });
+      if (currentState === 'down') await callHoldPort(name, 'debug.process', { action: 'start' });
       if (currentState === 'asleep') await resume(name);
     },
     expire: (name) => requestIfRunning(name, 'expire'),
     hasExpiredCertificate: async (name) => (await readHeldState(name)) === 'expired',
-    renew: async (name) => void (await queryHeld(name, 'debug.process', { action: 'renew' })),
+    renew: async (name) => void (await callHoldPort(name, 'debug.process', { action: 'renew' })),
     close: async () => undefined,
   };
 }

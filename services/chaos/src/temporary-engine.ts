@@ -31,7 +31,7 @@ export async function startTemporaryEngine(
   const { world, telemetry } = context;
   const calls = new ComponentCalls(context, tls, components);
   const processes = supervisorControl(context, { address: supervisor, tls });
-  const rejectPods = (): Promise<never> =>
+  const rejectPodFault = (): Promise<never> =>
     Promise.reject(new WireError('unimplemented', 'faults of pods and whole nodes need chaos-0'));
   let state = emptyState;
   const engine = await ChaosEngine.start({
@@ -46,10 +46,10 @@ export async function startTemporaryEngine(
         state = newState;
       },
     },
-    lookUp: rejectPods,
-    killPods: rejectPods,
+    lookUp: rejectPodFault,
+    killPods: rejectPodFault,
   });
-  const repairs = (): string[] =>
+  const listRepairCommands = (): string[] =>
     Object.entries(state.owned).map(([name, appliedFaults]) => {
       const isOnlyPaused = appliedFaults.process !== null && appliedFaults.links.length === 0;
       return `kubelab ${isOnlyPaused ? 'resume' : 'restart'} ${name}`;
@@ -59,10 +59,10 @@ export async function startTemporaryEngine(
     heal: (id) => engine.heal(id),
     close: async () => {
       const untilMs = world.clock.monotonicMs() + closeTimeoutMs;
-      while (repairs().length > 0 && world.clock.monotonicMs() < untilMs) await world.timers.sleep(pollMs);
+      while (listRepairCommands().length > 0 && world.clock.monotonicMs() < untilMs) await world.timers.sleep(pollMs);
       engine.stop();
       await Promise.all([processes.close(), calls.close()]);
-      return repairs();
+      return listRepairCommands();
     },
   };
 }

@@ -81,11 +81,11 @@ export async function syncTrafficFaults(
 export function withActivity(
   entry: FaultEntry,
   name: string,
-  reported: readonly FaultActivity[],
+  reportedActivities: readonly FaultActivity[],
 ): FaultEntry | undefined {
   const { record } = entry;
   const { [name]: previousActivity, ...otherActivities } = entry.activities ?? {};
-  const currentActivity = sumActivity(record.id, reported);
+  const currentActivity = sumActivity(record.id, reportedActivities);
   if (JSON.stringify(currentActivity) === JSON.stringify(previousActivity)) return undefined;
   if (currentActivity === undefined) return { ...entry, activities: otherActivities };
   const activities = { ...entry.activities, [name]: currentActivity };
@@ -100,8 +100,8 @@ export function withActivity(
  * Sums a fault's activity, including its derived kube-proxy faults (`ID_N`), which block connections before
  * the packets reach a kubelet.
  */
-function sumActivity(faultId: string, reported: readonly FaultActivity[]): FaultActivity | undefined {
-  const matchingActivities = reported.filter(({ id }) => id === faultId || id.startsWith(`${faultId}_`));
+function sumActivity(faultId: string, reportedActivities: readonly FaultActivity[]): FaultActivity | undefined {
+  const matchingActivities = reportedActivities.filter(({ id }) => id === faultId || id.startsWith(`${faultId}_`));
   if (matchingActivities.length === 0) return undefined;
   return {
     id: faultId,

@@ -29,7 +29,7 @@ import { simulatedSupervisor } from './supervisor.js';
 const port = 1;
 export const supervisor: Address = { host: 'supervisor', port };
 /** A kubelet restarts or resumes its pods when it has run for this time. */
-const podsStartMs = 100;
+const podsStartDelayMs = 100;
 export const tls: TlsMaterial = {
   caPem: '',
   certPem: '',
@@ -144,7 +144,7 @@ export class SimulatedCluster {
     const services = [debug, trafficService(name, component.hits)];
     await serveWire({ world, telemetry, links }, { address: { host: name, port }, tls, services });
     this.components.set(name, component);
-    world.timers.setTimeout(() => this.podStates.delete(name), podsStartMs);
+    world.timers.setTimeout(() => this.podStates.delete(name), podsStartDelayMs);
     this.processStates.set(name, 'running');
   }
 
@@ -177,10 +177,10 @@ export class SimulatedCluster {
       processes: supervisorControl(context, { address: supervisor, tls }),
       lookUp: async () => {
         const site = testSite({ sharesNetwork: false });
-        const responds = (node: string) => this.processStates.get(node) === 'running' && this.components.has(node);
+        const isResponsive = (node: string) => this.processStates.get(node) === 'running' && this.components.has(node);
         return {
           ...site,
-          nodeFacts: (node) => (responds(node) ? site.nodeFacts(node) : `${node} has to apply this fault`),
+          nodeFacts: (node) => (isResponsive(node) ? site.nodeFacts(node) : `${node} has to apply this fault`),
         };
       },
       killPods: async ({ namespace, name = '' }) => {

@@ -16,7 +16,7 @@ export interface Sample {
 
 export const componentNames = ['apiserver-0', 'dns-0', 'node-1', 'kube-proxy-1'];
 /** The values of `process` and `pods` facts. If faults overlap, the higher value wins. */
-const paused = 1;
+const pausedLevel = 1;
 const downLevel = 2;
 
 const wholeNode = (level: number): Facts => ({
@@ -31,15 +31,15 @@ const podSelectors = { from: 'db-0', to: 'app=web' };
 export const samples: readonly Sample[] = [
   ...['node-1', 'kube-proxy-1'].flatMap((target): Sample[] => [
     { fault: { kind: 'stop', target }, facts: { [`${target} process`]: downLevel } },
-    { fault: { kind: 'pause', target }, facts: { [`${target} process`]: paused } },
+    { fault: { kind: 'pause', target }, facts: { [`${target} process`]: pausedLevel } },
   ]),
   { fault: { kind: 'kill', target: 'node-1' }, facts: {} },
   { fault: { kind: 'restart', target: 'node-1', wholeNode: true }, facts: {} },
   { fault: { kind: 'certificate', target: 'node-1' }, facts: { 'node-1 expired': 1 } },
   { fault: { kind: 'kill', target: 'node-1', wholeNode: true }, facts: wholeNode(downLevel) },
-  { fault: { kind: 'pause', target: 'node-1', wholeNode: true }, facts: wholeNode(paused) },
+  { fault: { kind: 'pause', target: 'node-1', wholeNode: true }, facts: wholeNode(pausedLevel) },
   { fault: { kind: 'powerOff', target: 'node-1' }, facts: wholeNode(downLevel) },
-  { fault: { kind: 'pause', target: 'apiserver-0' }, facts: { 'apiserver-0 process': paused } },
+  { fault: { kind: 'pause', target: 'apiserver-0' }, facts: { 'apiserver-0 process': pausedLevel } },
   { fault: { kind: 'pause', target: 'pod/db-0' }, facts: { 'node-1 has ID': 1 } },
   { fault: { kind: 'isolate', target: 'pod/db-0' }, facts: { 'node-1 has ID': 1, 'kube-proxy-1 has ID': 1 } },
   { fault: { kind: 'partition', groups: [['node-1'], ['apiserver']] }, facts: partitionFacts },
@@ -65,7 +65,7 @@ export function expectedFacts(faults: ReadonlyMap<string, Sample>): Facts {
 }
 
 export function observeFacts({ processStates, podStates, expiredCertificates, components }: SimulatedCluster): Facts {
-  const levelsByState = { running: 0, asleep: paused, frozen: paused, down: downLevel, killed: downLevel, unknown: downLevel };
+  const levelsByState = { running: 0, asleep: pausedLevel, frozen: pausedLevel, down: downLevel, killed: downLevel, unknown: downLevel };
   const allFacts: Record<string, number> = {};
   for (const name of componentNames) {
     const setFact = (key: string, value: number | boolean = 0): void => {

@@ -134,7 +134,7 @@ async function violationOf(seed: number, body: (run: ModelRun) => Promise<void>)
   }
 }
 
-async function randomStep(run: ModelRun, random: Random): Promise<void> {
+async function takeRandomStep(run: ModelRun, random: Random): Promise<void> {
   const { cluster, acceptedFaults, stepLog } = run;
   const pick = <T>(items: readonly T[]): T =>
     items[random.int(items.length)] ?? assert.fail('nothing to pick');
@@ -168,7 +168,7 @@ t.test('after any sequence of steps, the effect equals that of the accepted faul
     const violation = await violationOf(seed, async (run) => {
       const { random } = run.cluster.simulation.world('test');
       for (let step = 0; step < stepsPerSeed; step += 1) {
-        await randomStep(run, random);
+        await takeRandomStep(run, random);
         await run.assertEffects();
       }
     });

@@ -10,7 +10,7 @@ const makeDeployment = (status: Deployment['status']): Deployment => ({
   spec: { replicas: 1, selector: {}, template: {} },
   ...(status === undefined ? {} : { status }),
 });
-const replicaSet = (availableCount: number): ReplicaSet => ({
+const makeReplicaSet = (availableCount: number): ReplicaSet => ({
   apiVersion: 'apps/v1',
   kind: 'ReplicaSet',
   metadata: { name: 'web-1', uid: 'rs', ...commonMetadata },
@@ -58,7 +58,7 @@ const dualStackStatus = { ...makePod(true).status, podIPs: [{ ip: '127.64.1.9' }
 const settledStatus = { observedGeneration: 2, replicas: 1, updatedReplicas: 1, availableReplicas: 1 };
 const convergedCluster: ClusterObjects = {
   deployments: [makeDeployment(settledStatus)],
-  replicaSets: [replicaSet(1)],
+  replicaSets: [makeReplicaSet(1)],
   statefulSets: [],
   daemonSets: [],
   pods: [makePod(true)],

@@ -1,6 +1,6 @@
 import { type Fault, parseFault } from '@kubelab/chaos';
 import t from 'tap';
-import { desiredFaultsOf, reconcileCalls } from '../src/desired.js';
+import { desiredFaultsOf, planDebugCalls } from '../src/desired.js';
 import { resolveEffects } from '../src/effects.js';
 
 const cluster = {
@@ -149,11 +149,11 @@ t.test('the planned calls change exactly the faults that differ', async (t) => {
   const desiredFaults = { ...desiredFaultsOf('x', []), linkFaults: new Map([['a', [fault]]]) };
   const untrackedLinks = { c: [{ blocked: true }] };
   t.strictSame(
-    reconcileCalls(desiredFaults, { links: { a: [{ delayMs: 1, blocked: true }], ...untrackedLinks }, skewMs: 0 }, appliedByEngine),
+    planDebugCalls(desiredFaults, { links: { a: [{ delayMs: 1, blocked: true }], ...untrackedLinks }, skewMs: 0 }, appliedByEngine),
     [],
   );
   t.strictSame(
-    reconcileCalls(desiredFaults, { links: { b: [fault], ...untrackedLinks }, skewMs: 7, disk: { full: true } }, appliedByEngine),
+    planDebugCalls(desiredFaults, { links: { b: [fault], ...untrackedLinks }, skewMs: 7, disk: { full: true } }, appliedByEngine),
     [
       { method: 'debug.links.set', head: { to: 'a', faults: [fault] } },
       { method: 'debug.links.clear', head: { to: 'b' } },
@@ -163,7 +163,7 @@ t.test('the planned calls change exactly the faults that differ', async (t) => {
   );
   const untouched = { links: [], world: false, process: null };
   t.strictSame(
-    reconcileCalls(desiredFaultsOf('x', []), { links: untrackedLinks, skewMs: 7 }, untouched),
+    planDebugCalls(desiredFaultsOf('x', []), { links: untrackedLinks, skewMs: 7 }, untouched),
     [],
     'faults that the engine did not set are left unchanged',
   );

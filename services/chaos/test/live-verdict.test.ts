@@ -109,22 +109,22 @@ t.test("if etcd does not recover, the outage is measured until the report's dead
 t.test('with the verdict off, etcd members are polled only during and shortly after a fault', async (t) => {
   await withEtcdMember(async (verdict, simulation, { messages }) => {
     const { clock, timers } = simulation.world('chaos-0');
-    const pollCount = () => messages.recent().filter(({ kind }) => kind === 'debug.raft').length;
+    const countPolls = () => messages.recent().filter(({ kind }) => kind === 'debug.raft').length;
     await timers.sleep(10_000);
-    t.equal(pollCount(), 0);
+    t.equal(countPolls(), 0);
 
     await verdict.beforeFault();
     t.equal(verdict.raft.leader, memberName, 'the leader before a fault is known');
     verdict.faultChanged({ id: 'f1', state: 'active' });
     await timers.sleep(1_000);
-    t.ok(pollCount() > 10, `asked ${pollCount()} times in a second`);
+    t.ok(countPolls() > 10, `asked ${countPolls()} times in a second`);
     verdict.faultChanged({ id: 'f1', state: 'healed' });
     const report = await verdict.report(makeHealedFault(clock.nowMs() - 1_000, clock.nowMs()));
     t.equal(report.leaderlessMs, 0);
 
     await timers.sleep(20_000);
-    const pollsBefore = pollCount();
+    const pollsBefore = countPolls();
     await timers.sleep(10_000);
-    t.equal(pollCount(), pollsBefore);
+    t.equal(countPolls(), pollsBefore);
   });
 });

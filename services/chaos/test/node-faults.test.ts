@@ -5,10 +5,10 @@ import { SimulatedCluster } from './cluster.js';
 import { testSite } from './site.js';
 
 const instanceNames = ['apiserver-0', 'node-1', 'kube-proxy-1', 'node-2', 'kube-proxy-2'];
-const powerOff = { kind: 'powerOff', target: 'node-1' };
+const powerOffFault = { kind: 'powerOff', target: 'node-1' };
 const fromCommand = { origin: 'command' } as const;
 
-function resolve(faultSpec: object, facts: Partial<NodeFacts> = {}) {
+function planFault(faultSpec: object, facts: Partial<NodeFacts> = {}) {
   const fault = parseFault(faultSpec);
   const cluster = { instanceNames, activeInstances: new Map(), site: testSite(facts) };
   return { effects: resolveEffects(fault, cluster), warnings: warningsOf(fault, cluster) };
@@ -16,13 +16,13 @@ function resolve(faultSpec: object, facts: Partial<NodeFacts> = {}) {
 
 t.test('a power-off does not kill a kube-proxy that serves other nodes', async (t) => {
   const killedComponents = (sharesNetwork: boolean) =>
-    resolve(powerOff, { sharesNetwork }).effects.flatMap(({ kind, at }) => (kind === 'down' ? at : []));
+    planFault(powerOffFault, { sharesNetwork }).effects.flatMap(({ kind, at }) => (kind === 'down' ? at : []));
   t.strictSame(killedComponents(false), ['node-1', 'kube-proxy-1']);
   t.strictSame(killedComponents(true), ['node-1']);
 });
 
 t.test('a one-way partition drops what the first group sends, at both ends', async (t) => {
-  const { effects } = resolve({ kind: 'partition', groups: [['zone=a'], ['*']], oneWay: true });
+  const { effects } = planFault({ kind: 'partition', groups: [['zone=a'], ['*']], oneWay: true });
   t.strictSame(
     effects.flatMap((effect) => (effect.kind === 'node' ? [{ [effect.at]: effect.fault }] : [])),
     [
@@ -43,7 +43,7 @@ t.test(
   async (t) => {
     const unsupported = { cutProblem: 'no means', freezeProblem: 'no means' };
     for (const fault of [
-      powerOff,
+      powerOffFault,
       { kind: 'isolate', target: 'node-1' },
       { kind: 'isolate', target: 'pod/db-0', from: 'api' },
       { kind: 'pause', target: 'pod/db-0' },
@@ -51,13 +51,13 @@ t.test(
       { kind: 'partition', groups: [['zone=a'], ['apiserver']] },
       { kind: 'podLink', from: 'db-0', to: '*', reset: true },
     ]) {
-      t.throws(() => resolve(fault, unsupported), /no means/, JSON.stringify(fault));
+      t.throws(() => planFault(fault, unsupported), /no means/, JSON.stringify(fault));
     }
     for (const fault of [
       { kind: 'pause', target: 'node-1' },
       { kind: 'partition', groups: [['node-1'], ['apiserver']] },
     ]) {
-      t.match(resolve({ ...fault, wholeNode: true }, unsupported).warnings.join(), 'no means', fault.kind);
+      t.match(planFault({ ...fault, wholeNode: true }, unsupported).warnings.join(), 'no means', fault.kind);
     }
   },
 );
@@ -71,12 +71,12 @@ t.test('a power-off disconnects the node before it kills, even if the engine cra
       const kills: string[] = [];
       // Records whether the node was already disconnected ("silent") when each process was killed.
       cluster.beforeDown = (name) => kills.push(`${name} ${nodeFaults.has('f1') ? 'silent' : 'connected'}`);
-      void cluster.engine.inject(powerOff, fromCommand);
+      void cluster.engine.inject(powerOffFault, fromCommand);
       await cluster.waitUntil(() => cluster.engine.list().length > 0, 1);
       await cluster.wait(crashAfterMs);
       cluster.crashEngine();
       await cluster.startEngine();
-      if (cluster.engine.list().length === 0) await cluster.engine.inject(powerOff, fromCommand);
+      if (cluster.engine.list().length === 0) await cluster.engine.inject(powerOffFault, fromCommand);
       t.strictSame(kills, ['node-1 silent', 'kube-proxy-1 silent'], `killed after ${crashAfterMs} ms`);
       t.strictSame(await cluster.engine.heal('f1'), { healed: ['f1'], notHealed: [] });
       t.strictSame(

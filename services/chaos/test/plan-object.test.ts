@@ -3,7 +3,7 @@
 
 import type { FaultRecord } from '@kubelab/chaos';
 import t from 'tap';
-import { type PlanInput, planObject } from '../src/plan-object.js';
+import { type PlanInput, planFaultObject } from '../src/plan-object.js';
 
 const singleInjection = { startAfterMs: 0, everyMs: undefined, times: 1 };
 /** The engine's record of injection `injectionIndex` (counted from 0) of the object with the UID `u`. */
@@ -17,8 +17,8 @@ const makeRecord = (injectionIndex: number, state: FaultRecord['state'], injecte
   fault: { kind: 'kill', target: 'leader' },
   object: `u/${injectionIndex}`,
 });
-const plan = (situation: Partial<PlanInput>) =>
-  planObject({ uid: 'u', createdAtMs: 0, schedule: singleInjection, status: {}, records: [], nowMs: 0, ...situation });
+const planWithDefaults = (situation: Partial<PlanInput>) =>
+  planFaultObject({ uid: 'u', createdAtMs: 0, schedule: singleInjection, status: {}, records: [], nowMs: 0, ...situation });
 
 t.test('scheduled faults are injected when they are due, once each time', async (t) => {
   const delayedSchedule = { ...singleInjection, startAfterMs: 5_000 };
@@ -71,22 +71,22 @@ t.test('scheduled faults are injected when they are due, once each time', async 
       1_000,
     ],
   ];
-  for (const [name, situation, dueInjection, recheckAfterMs] of cases) t.match(plan(situation), { dueInjection, recheckAfterMs }, name);
+  for (const [name, situation, dueInjection, recheckAfterMs] of cases) t.match(planWithDefaults(situation), { dueInjection, recheckAfterMs }, name);
 });
 
 t.test('the phase shows the result of the last injection', async (t) => {
-  t.match(plan({ records: [makeRecord(0, 'active')] }).status, { phase: 'Injected', message: 'kill leader' });
-  t.match(plan({ records: [makeRecord(0, 'healed')] }).status, { phase: 'Healed' });
+  t.match(planWithDefaults({ records: [makeRecord(0, 'active')] }).status, { phase: 'Injected', message: 'kill leader' });
+  t.match(planWithDefaults({ records: [makeRecord(0, 'healed')] }).status, { phase: 'Healed' });
   const failedRecord = { ...makeRecord(0, 'failed'), error: 'nobody is there' };
-  t.match(plan({ records: [failedRecord] }).status, { phase: 'Failed', message: 'nobody is there' });
-  t.match(plan({ schedule: { ...singleInjection, startAfterMs: 90_000 } }).status, {
+  t.match(planWithDefaults({ records: [failedRecord] }).status, { phase: 'Failed', message: 'nobody is there' });
+  t.match(planWithDefaults({ schedule: { ...singleInjection, startAfterMs: 90_000 } }).status, {
     phase: 'Pending',
     message: /1m30s/,
   });
 });
 
 t.test('an object whose fault the engine does not know no longer counts as injected', async (t) => {
-  const plan = planObject({
+  const plan = planFaultObject({
     uid: 'u',
     createdAtMs: 0,
     schedule: { startAfterMs: 0, everyMs: undefined, times: 1 },

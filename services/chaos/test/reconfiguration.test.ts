@@ -115,7 +115,7 @@ t.test('the linearizability check continues while all etcd members are replaced'
     await cluster.wait(1_000);
     await callLeader('store.memberPromote', { id: memberIds.get(name) });
   };
-  const remove = async (name: string) => {
+  const removeMember = async (name: string) => {
     await callLeader('store.memberRemove', { id: memberIds.get(name) });
     simulation.crash(name);
     memberNames = memberNames.filter((other) => other !== name);
@@ -126,7 +126,7 @@ t.test('the linearizability check continues while all etcd members are replaced'
     await Promise.all(memberNames.map((name) => startMember(simulation, name, memberNames, false)));
     verdict.start();
     for (const name of ['etcd-raft-3', 'etcd-raft-4']) await addMember(name);
-    for (const name of ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2']) await remove(name);
+    for (const name of ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2']) await removeMember(name);
     await addMember('etcd-raft-0');
     const { clock } = world;
     const [replacedAtMs, replacedAtMonotonicMs] = [clock.nowMs(), clock.monotonicMs()];

@@ -8,7 +8,7 @@ import { buildFailoverReport } from '../src/report/failover-report.js';
 import { FailureLog } from '../src/report/failure-log.js';
 import { GapLog } from '../src/report/gap-log.js';
 import { OperationLog, writeOutcomes } from '../src/report/operation-log.js';
-import { findMajorityLeader, RaftLog } from '../src/report/raft-log.js';
+import { findMajorityLeader, LeaderHistory } from '../src/report/raft-log.js';
 import { ReadinessLog } from '../src/report/readiness-log.js';
 import { checkReport } from '../src/scenario/evaluate.js';
 
@@ -59,37 +59,37 @@ t.test('the leader is the member that a majority follows, not one that claims to
 t.test('a report contains the measurements between injection and recovery', (t) => {
   const measurements = {
     operations: new OperationLog(),
-    raft: new RaftLog(),
+    leaderHistory: new LeaderHistory(),
     watches: new GapLog(),
     readiness: new ReadinessLog(),
     failures: new FailureLog(),
   };
-  const { operations, raft, watches, readiness, failures } = measurements;
+  const { operations, leaderHistory, watches, readiness, failures } = measurements;
   const recorder = new Recorder();
-  const response = (calledAtMs: number, returnedAtMs: number, revision: number, changed: boolean) =>
+  const recordResponse = (calledAtMs: number, returnedAtMs: number, revision: number, changed: boolean) =>
     recorder.revisions.push({ client: 'c', what: 'x', calledAtMs, returnedAtMs, revision, changed });
-  response(900, 990, 1, true);
-  response(1_000, 1_100, 2, true);
+  recordResponse(900, 990, 1, true);
+  recordResponse(1_000, 1_100, 2, true);
   operations.take(recorder);
   t.notOk(operations.wroteAfter(1_050));
-  response(1_890, 1_900, 3, false);
-  response(2_000, 2_010, 4, true);
+  recordResponse(1_890, 1_900, 3, false);
+  recordResponse(2_000, 2_010, 4, true);
   const writeOperation = { type: 'write', key: 'k', value: 'v' } as const;
   const readOperation = { type: 'read', key: 'k', found: undefined } as const;
   const neverReturned = Number.POSITIVE_INFINITY;
-  recorder.registers.push({ client: 'c', operation: writeOperation, calledAtMs: 1_200, returnedAtMs: neverReturned });
-  recorder.registers.push({ client: 'c', operation: readOperation, calledAtMs: 1_200, returnedAtMs: neverReturned });
+  recorder.registerHistory.push({ client: 'c', operation: writeOperation, calledAtMs: 1_200, returnedAtMs: neverReturned });
+  recorder.registerHistory.push({ client: 'c', operation: readOperation, calledAtMs: 1_200, returnedAtMs: neverReturned });
   operations.take(recorder);
   operations.take(recorder);
   t.ok(operations.wroteAfter(1_050));
 
   const viewsWithLeader = (leader: string, term: number) =>
     ['a', 'b', 'c'].map((name) => makeMemberView(name, name === leader ? 'leader' : 'follower', term, leader));
-  raft.add(950, viewsWithLeader('a', 1), 3);
-  raft.add(1_050, viewsWithLeader('', 1), 3);
-  raft.add(1_150, viewsWithLeader('', 2), 3);
-  raft.add(1_400, viewsWithLeader('b', 2), 3);
-  raft.add(2_000, viewsWithLeader('b', 2), 3);
+  leaderHistory.add(950, viewsWithLeader('a', 1), 3);
+  leaderHistory.add(1_050, viewsWithLeader('', 1), 3);
+  leaderHistory.add(1_150, viewsWithLeader('', 2), 3);
+  leaderHistory.add(1_400, viewsWithLeader('b', 2), 3);
+  leaderHistory.add(2_000, viewsWithLeader('b', 2), 3);
   watches.beginGap('watch of apiserver-0', 1_080);
   watches.beginGap('watch of apiserver-0', 1_300);
   watches.endGap('watch of apiserver-0', 1_580);
@@ -122,16 +122,16 @@ t.test('a report contains the measurements between injection and recovery', (t) 
     text.join('\n'),
     /kill leader: observed for 1.0 s\nwithout a leader for 350 ms; leaders: a, then b\n/,
   );
-  const recorded = buildFailoverReport(faultRecord, measurements, span, leaderKillIncident);
-  t.match(recorded, { incidentId: 4, leaderlessMs: 312, lostWrites: 0 }, 'the incident has the exact times');
-  t.match(recorded.text.join('\n'), /for 312 ms; .*\nb leads after 0.3 s\n[\s\S]*'kubelab incidents 4'/);
-  const paused = { ...faultRecord, fault: { kind: 'pause', target: 'leader' } } as const;
+  const reportWithIncident = buildFailoverReport(faultRecord, measurements, span, leaderKillIncident);
+  t.match(reportWithIncident, { incidentId: 4, leaderlessMs: 312, lostWrites: 0 }, 'the incident has the exact times');
+  t.match(reportWithIncident.text.join('\n'), /for 312 ms; .*\nb leads after 0.3 s\n[\s\S]*'kubelab incidents 4'/);
+  const pauseRecord = { ...faultRecord, fault: { kind: 'pause', target: 'leader' } } as const;
   const withoutExit = { ...leaderKillIncident, steps: leaderKillIncident.steps.filter(({ number }) => number !== 2) };
-  t.match(buildFailoverReport(paused, measurements, span, withoutExit), { leaderlessMs: 320 }, 'from the injection');
+  t.match(buildFailoverReport(pauseRecord, measurements, span, withoutExit), { leaderlessMs: 320 }, 'from the injection');
   t.match(buildFailoverReport(faultRecord, measurements, span, withoutExit), { leaderlessMs: 350 }, 'from the polls');
   const offReport = buildFailoverReport(
     faultRecord,
-    { ...measurements, raft: new RaftLog() },
+    { ...measurements, leaderHistory: new LeaderHistory() },
     { ...span, verifiedUntilMs: undefined },
   );
   const { text: lines, ...offMetrics } = offReport;
@@ -147,7 +147,7 @@ t.test('a report contains the measurements between injection and recovery', (t) 
 t.test('a metric is 0 without a disruption; without a recovery it is null and fails any expectation', (t) => {
   const measurements = {
     operations: new OperationLog(),
-    raft: new RaftLog(),
+    leaderHistory: new LeaderHistory(),
     watches: new GapLog(),
     readiness: new ReadinessLog(),
     failures: new FailureLog(),

@@ -40,10 +40,10 @@ t.test('checks without an incident role are marked as routine', async (t) => {
 });
 
 t.test('no step of a built-in lab shows scenario syntax', async (t) => {
-  const root = new URL('../../../../examples/labs/', import.meta.url);
-  const labs = readdirSync(root, { withFileTypes: true }).filter((entry) => entry.isDirectory());
+  const labsDirectory = new URL('../../../../examples/labs/', import.meta.url);
+  const labs = readdirSync(labsDirectory, { withFileTypes: true }).filter((entry) => entry.isDirectory());
   const sentences = labs.flatMap(({ name }) => {
-    const readLabFile = (file: string) => readFileSync(new URL(`${name}/${file}`, root), 'utf8');
+    const readLabFile = (file: string) => readFileSync(new URL(`${name}/${file}`, labsDirectory), 'utf8');
     const labYaml = readLabFile('lab.yaml');
     const files = Object.fromEntries(listReferencedFiles(labYaml).map((file) => [file, readLabFile(file)]));
     return parseScenario(labYaml, files).steps.map((step) => outlineOf(step).sentence);

@@ -174,13 +174,13 @@ t.test('steps are parsed in order, with line numbers, default namespaces and sho
 });
 
 t.test('every lab can be parsed, and has a README that explains its purpose', (t) => {
-  const root = join(dirname(fileURLToPath(import.meta.url)), '../../../../examples/labs');
-  const labDirectories = readdirSync(root, { withFileTypes: true }).filter((entry) => entry.isDirectory());
+  const labsDirectory = join(dirname(fileURLToPath(import.meta.url)), '../../../../examples/labs');
+  const labDirectories = readdirSync(labsDirectory, { withFileTypes: true }).filter((entry) => entry.isDirectory());
   t.equal(labDirectories.length, 19);
   for (const { name } of labDirectories) {
-    const text = readFileSync(join(root, name, 'lab.yaml'), 'utf8');
+    const text = readFileSync(join(labsDirectory, name, 'lab.yaml'), 'utf8');
     const files = Object.fromEntries(
-      listReferencedFiles(text).map((file) => [file, readFileSync(join(root, name, file), 'utf8')]),
+      listReferencedFiles(text).map((file) => [file, readFileSync(join(labsDirectory, name, file), 'utf8')]),
     );
     const { title, goal, look, steps } = parseScenario(text, files);
     t.ok(title !== '' && goal !== '' && look.length > 0, name);
@@ -193,9 +193,9 @@ t.test('every lab can be parsed, and has a README that explains its purpose', (t
       lessons.some(({ ask, answer }) => ask !== undefined && answer !== undefined),
       `${name} asks`,
     );
-    const page = readFileSync(join(root, name, 'README.md'), 'utf8');
-    t.match(page, new RegExp(`^# ${title}\n`));
-    t.match(page, /scenario run .* --step.*\*\*Questions\*\*/s);
+    const readme = readFileSync(join(labsDirectory, name, 'README.md'), 'utf8');
+    t.match(readme, new RegExp(`^# ${title}\n`));
+    t.match(readme, /scenario run .* --step.*\*\*Questions\*\*/s);
   }
   t.end();
 });

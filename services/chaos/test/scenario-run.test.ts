@@ -2,7 +2,7 @@ import type { FaultRecord, ScenarioEvent, VerdictReport, VerdictState } from '@k
 import { Client } from '@kubelab/client';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
-import { RaftLog } from '../src/report/raft-log.js';
+import { LeaderHistory } from '../src/report/raft-log.js';
 import { parseScenario } from '../src/scenario/parse.js';
 import { ScenarioRun } from '../src/scenario/run.js';
 
@@ -56,7 +56,7 @@ async function runScenario(scenarioYaml: string, stateWhileRunning: VerdictState
   let isVerdictRunning = false;
   const unused = () => Promise.reject(new Error('the scenario does not use the API'));
   const verdict = {
-    raft: new RaftLog(),
+    raft: new LeaderHistory(),
     wroteAfter: () => true,
     status: () => makeVerdictReport(isVerdictRunning ? stateWhileRunning : 'off'),
     start: () => {
@@ -97,7 +97,7 @@ async function runScenario(scenarioYaml: string, stateWhileRunning: VerdictState
   const runFinished = run.run(new AbortController().signal);
   await simulation.run({ untilMs: 60_000 });
   await runFinished;
-  return { events, proceeds: run.proceed() };
+  return { events, wasStillWaiting: run.proceed() };
 }
 
 t.test('a violation in the final verdict fails the run, unless a violation is expected', async (t) => {
@@ -109,14 +109,14 @@ t.test('a violation in the final verdict fails the run, unless a violation is ex
 t.test('in stepwise mode, a step with a lesson shows the lesson and waits for the user', async (t) => {
   const scenarioYaml =
     'steps:\n  - sleep: 1s\n  - sleep: 2s\n    lesson: { explain: next we sleep, ask: how long, answer: 2 s }\n';
-  const { events, proceeds } = await runScenario(scenarioYaml, 'clean', 'clean', true);
+  const { events, wasStillWaiting } = await runScenario(scenarioYaml, 'clean', 'clean', true);
   const waitingEvent = events.find((event) => 'state' in event && event.state === 'waiting');
   t.match(waitingEvent, { step: 2, lesson: { explain: 'next we sleep', ask: 'how long', answer: '2 s' } });
-  const passed = events.filter((event) => 'state' in event && event.state === 'passed');
-  t.match(passed, [{ step: 1 }, { step: 2 }]);
-  const [firstPassedAtMs, secondPassedAtMs] = passed.map((event) => ('atMs' in event ? event.atMs : 0));
+  const passedEvents = events.filter((event) => 'state' in event && event.state === 'passed');
+  t.match(passedEvents, [{ step: 1 }, { step: 2 }]);
+  const [firstPassedAtMs, secondPassedAtMs] = passedEvents.map((event) => ('atMs' in event ? event.atMs : 0));
   t.ok((secondPassedAtMs ?? 0) - (firstPassedAtMs ?? 0) >= 12_000, 'the second step waited for the learner');
-  t.equal(proceeds, false, 'no step waits for the learner');
+  t.equal(wasStillWaiting, false, 'no step waits for the learner');
   const withoutPauses = await runScenario(scenarioYaml, 'clean', 'clean');
   t.notOk(withoutPauses.events.some((event) => 'state' in event && event.state === 'waiting'));
 });

@@ -32,7 +32,7 @@ function createVerdict(overrides: Partial<ServiceVerdictDependencies> = {}) {
     }),
     nodeAddresses: () => [...nodes],
     request: async () => undefined,
-    readyEndpoints: () => 2,
+    countReadyEndpoints: () => 2,
     ...overrides,
   });
   return { simulation, nodes, failures, verdict };
@@ -68,7 +68,7 @@ t.test('ten seconds without a response are a violation if the Service has ready 
   let readyEndpoints = 2;
   const { simulation, nodes, verdict } = createVerdict({
     request: async ({ host }) => (downHosts.has(host) ? 'connection refused' : undefined),
-    readyEndpoints: () => readyEndpoints,
+    countReadyEndpoints: () => readyEndpoints,
   });
   for (const node of ['10.0.0.1', '10.0.0.2']) nodes.add(node);
   const advanceAndGetOutage = async (ms: number) => {

@@ -5,14 +5,14 @@ import t from 'tap';
 import { StateFile } from '../src/state-file.js';
 
 /** A chaos state file that the first release wrote. See e2e/test/format-1.test.ts. */
-const released = fileURLToPath(
+const firstReleaseFile = fileURLToPath(
   new URL('../../../../e2e/fixtures/format-1/chaos-0/faults.json', import.meta.url),
 );
 const world = createRealWorld({ host: 'state-file-test' });
 
 t.test('a state file from the first release is read, and written back with its format version', async (t) => {
   const directory = t.testdir();
-  copyFileSync(released, `${directory}/faults.json`);
+  copyFileSync(firstReleaseFile, `${directory}/faults.json`);
   const stateFile = new StateFile(world, directory);
   const state = await stateFile.read();
   t.match(state, { next: 3, entries: [{ record: { state: 'active' } }, { record: { state: 'healed' } }] });

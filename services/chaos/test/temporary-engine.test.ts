@@ -6,8 +6,8 @@ import { addressesOf, SimulatedCluster, supervisor, tls } from './cluster.js';
 
 const members = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
 const injectOptions = { origin: 'command' } as const;
-const pause = { kind: 'pause', target: 'etcd-raft-0' };
-const partition = { kind: 'partition', groups: [['etcd-raft-1'], ['etcd-raft-2']], oneWay: true };
+const pauseFault = { kind: 'pause', target: 'etcd-raft-0' };
+const partitionFault = { kind: 'partition', groups: [['etcd-raft-1'], ['etcd-raft-2']], oneWay: true };
 
 /** Runs `body` with the chaos engine that the CLI embeds, in a simulated cluster whose chaos-0 is down. */
 function withoutChaos(body: (engine: TemporaryEngine, cluster: SimulatedCluster) => Promise<void>) {
@@ -30,7 +30,7 @@ t.test('faults are injected and healed without chaos-0', (t) =>
       cluster.processStates.get('etcd-raft-0'),
       Object.keys(cluster.component('etcd-raft-1').links.list()),
     ];
-    const records = [await engine.inject(pause, injectOptions), await engine.inject(partition, injectOptions)];
+    const records = [await engine.inject(pauseFault, injectOptions), await engine.inject(partitionFault, injectOptions)];
     t.strictSame(observeEffects(), ['asleep', ['etcd-raft-2']]);
     for (const { id } of records) await engine.heal(id);
     t.strictSame(observeEffects(), ['running', []]);
@@ -40,7 +40,7 @@ t.test('faults are injected and healed without chaos-0', (t) =>
 
 t.test('close() returns commands for the faults that could not be healed', (t) =>
   withoutChaos(async (engine, cluster) => {
-    const records = [await engine.inject(pause, injectOptions), await engine.inject(partition, injectOptions)];
+    const records = [await engine.inject(pauseFault, injectOptions), await engine.inject(partitionFault, injectOptions)];
     cluster.simulation.crash('supervisor');
     cluster.simulation.pause('etcd-raft-1');
     for (const { id } of records) await engine.heal(id);

@@ -35,7 +35,7 @@ export interface LoadBalancers {
    * or a user has written them. This method is called for every Service that has addresses before the first
    * `ensure`, so a provider learns here which addresses are taken.
    */
-  recognizes(service: Service): boolean;
+  ownsAddresses(service: Service): boolean;
   /**
    * Creates or updates the load balancer of a Service, and returns its addresses once clients
    * can connect to them. Idempotent: it is called again when the Service or the set of nodes

@@ -23,9 +23,9 @@ t.test('the CSI driver creates, attaches, clones and deletes disks, even under a
   const volumeCapabilities = [volumeCapability];
   await csi.createVolume({ name: 'a', volumeCapabilities });
   const nodes = ['node-1', 'node-2', 'node-3'];
-  const publish = (nodeId: string) =>
+  const attachToNode = (nodeId: string) =>
     csi.controllerPublishVolume({ volumeId: 'a', nodeId, volumeCapability });
-  const results = await Promise.allSettled(nodes.map(publish));
+  const results = await Promise.allSettled(nodes.map(attachToNode));
   const [winner = '', ...otherWinners] = nodes.filter((_, index) => results[index]?.status === 'fulfilled');
   t.strictSame(otherWinners, [], 'only one of three concurrent attach calls succeeds');
   const devicePath = diskPaths(directory, 'a').device(winner);

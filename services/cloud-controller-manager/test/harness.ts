@@ -60,7 +60,7 @@ export class CloudCluster extends SimulatedCluster {
   }
 
   /** Waits until the Service has an address, and returns it. */
-  async published(name: string): Promise<string | undefined> {
+  async waitForAddress(name: string): Promise<string | undefined> {
     await this.waitUntil(`${name} has an address`, async () => (await this.addressOf(name)) !== undefined);
     return this.addressOf(name);
   }

@@ -13,12 +13,12 @@ const { log } = telemetry;
  * Creates an `IngressFront`, the Ingress controller's reverse proxy, with a fake apiserver that returns empty
  * lists or never responds. `watches` collects the watch requests.
  */
-function createFront(host: string, responds: boolean) {
+function createFront(host: string, apiserverResponds: boolean) {
   const watches: ApiRequest[] = [];
   const pendingForever = new Promise<never>(() => {});
   const body = Buffer.from(JSON.stringify({ metadata: { resourceVersion: '1' }, items: [] }));
   const transport: ApiTransport = {
-    request: () => (responds ? Promise.resolve({ code: 200, headers: {}, body }) : pendingForever),
+    request: () => (apiserverResponds ? Promise.resolve({ code: 200, headers: {}, body }) : pendingForever),
     stream: (request) => {
       watches.push(request);
       return pendingForever;

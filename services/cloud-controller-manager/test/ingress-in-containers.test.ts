@@ -112,7 +112,7 @@ t.test('requests avoid the pods of an unresponsive node, unless there are no oth
     },
   );
   await new Promise<void>((resolve) => checks.whenHealthKnown(resolve));
-  const podOn = (nodeName: string) => ({ host: '10.244.0.2', port: 80, nodeName });
-  t.strictSame(checks.usable([podOn('node-1'), podOn('node-2')]), [podOn('node-1')]);
-  t.strictSame(checks.usable([podOn('node-2')]), [podOn('node-2')]);
+  const backendOn = (nodeName: string) => ({ host: '10.244.0.2', port: 80, nodeName });
+  t.strictSame(checks.usable([backendOn('node-1'), backendOn('node-2')]), [backendOn('node-1')]);
+  t.strictSame(checks.usable([backendOn('node-2')]), [backendOn('node-2')]);
 });

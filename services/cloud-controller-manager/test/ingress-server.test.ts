@@ -40,7 +40,7 @@ async function startIngress(
     reports,
     isStrict,
     onInvalidCertificate: () => {},
-    route: (_host, rule) => {
+    findRoute: (_host, rule) => {
       const liveBackend = { host, port, name: 'web-1' };
       const routesByPath: Record<string, Partial<Route>> = {
         '/retry': { backends: [{ host: '127.64.9.9', port, name: 'web-0' }, liveBackend] },
@@ -86,16 +86,16 @@ t.test('a request that offers HTTP/2 is served with HTTP/1.1', async (t) => {
   const upgradeHeaders = 'Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAMAAABk\r\n';
   client.write(`GET /a HTTP/1.1\r\nHost: a\r\n${upgradeHeaders}\r\n`);
   client.write(`POST /b HTTP/1.1\r\nHost: a\r\n${upgradeHeaders}Content-Length: 8\r\n\r\nfirst`);
-  let received = '';
+  let responseText = '';
   client.on('data', (data) => {
-    received += String(data);
+    responseText += String(data);
   });
-  while (!received.includes('GET /a undefined ;')) await once(client, 'data');
+  while (!responseText.includes('GET /a undefined ;')) await once(client, 'data');
   // Sends the last three bytes of the POST body, directly followed by the next request.
   client.write(' ofGET /c HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n');
   await once(client, 'close');
-  t.match(received, /POST \/b undefined first of;/, 'the backend gets the body');
-  t.match(received, /GET \/c undefined ;/, 'the connection stays open');
+  t.match(responseText, /POST \/b undefined first of;/, 'the backend gets the body');
+  t.match(responseText, /GET \/c undefined ;/, 'the connection stays open');
 });
 
 t.test('headers are forwarded immediately in both directions, before any body', async (t) => {
@@ -146,13 +146,13 @@ t.test('in strict mode, a refused connection is not retried on another backend',
 });
 
 t.test('a POST is retried only if it was not delivered', async (t) => {
-  const received: unknown[] = [];
+  const receivedMethods: unknown[] = [];
   const port = await startIngress(t, ({ method, socket }) => {
-    received.push(method);
+    receivedMethods.push(method);
     socket.destroy();
   });
   for (const method of ['POST', 'GET'])
     t.equal((await fetch(`http://${host}:${port}/two`, { method })).status, 502);
-  t.strictSame(received, ['POST', 'GET', 'GET']);
+  t.strictSame(receivedMethods, ['POST', 'GET', 'GET']);
   t.equal((await fetch(`http://${host}:${await startIngress(t)}/retry`, { method: 'POST' })).status, 200);
 });

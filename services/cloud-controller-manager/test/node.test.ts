@@ -98,18 +98,18 @@ t.test('changes to the node list apply without a restart, and external nodes are
 t.test('a taint that is added during initialization stays', async (t) => {
   const cluster = await CloudCluster.start(t);
   await cluster.addNode('node-1', { spec: { taints: [taint] } });
-  let respond: ((metadata: InstanceMetadata) => void) | undefined;
-  let response: Promise<InstanceMetadata> | undefined;
+  let resolveMetadata: ((metadata: InstanceMetadata) => void) | undefined;
+  let pendingMetadata: Promise<InstanceMetadata> | undefined;
   const getMetadata = () => {
-    response ??= new Promise((resolve) => {
-      respond = resolve;
+    pendingMetadata ??= new Promise((resolve) => {
+      resolveMetadata = resolve;
     });
-    return response;
+    return pendingMetadata;
   };
   cluster.startControllers({ name: 'test', instances: { getMetadata, exists: async () => true } });
-  await cluster.waitUntil('the provider is called', async () => respond !== undefined);
+  await cluster.waitUntil('the provider is called', async () => resolveMetadata !== undefined);
   await cluster.patch(nodeKind, 'node-1', { spec: { taints: [taint, userTaint] } });
-  respond?.({ providerId: 'test://1' });
+  resolveMetadata?.({ providerId: 'test://1' });
   const spec = async () => (await cluster.get<Node>(nodeKind, 'node-1')).spec;
   await cluster.waitUntil('the node is initialized', async () => (await spec())?.providerID !== undefined);
   t.strictSame((await spec())?.taints, [userTaint]);

@@ -15,7 +15,7 @@ const makeBackend = (name: string) => ({ service: { name, port: { number: 80 } }
  * Builds an Ingress rule from paths such as `Prefix /foo`. Each backend Service is named `HOST TYPE PATH`, so
  * that a test can see which rule matched.
  */
-function rule(host: string | undefined, ...paths: readonly string[]) {
+function makeRule(host: string | undefined, ...paths: readonly string[]) {
   return {
     ...(host === undefined ? {} : { host }),
     http: {
@@ -53,14 +53,14 @@ t.test('paths match as in the examples of the Kubernetes documentation', async (
     ['ImplementationSpecific', '/foo', '/foo/bar', true],
   ];
   for (const [type, path, requestPath, shouldMatch] of cases) {
-    const table = new RouteTable([makeIngress('a', { rules: [rule(undefined, `${type} ${path}`)] })]);
+    const table = new RouteTable([makeIngress('a', { rules: [makeRule(undefined, `${type} ${path}`)] })]);
     t.equal(findService(table, `any.example${requestPath}`) !== undefined, shouldMatch, `${type} ${path}: ${requestPath}`);
   }
 });
 
 t.test('the longest matching path wins, and Exact wins over Prefix', async (t) => {
   const paths = ['Prefix /', 'Prefix /aaa', 'Prefix /aaa/bbb', 'Exact /aaa'];
-  const table = new RouteTable([makeIngress('a', { rules: [rule('h', ...paths)] })]);
+  const table = new RouteTable([makeIngress('a', { rules: [makeRule('h', ...paths)] })]);
   t.equal(findService(table, 'h/aaa/bbb/c'), 'h Prefix /aaa/bbb');
   t.equal(findService(table, 'h/aaa/c'), 'h Prefix /aaa');
   t.equal(findService(table, 'h/aaa'), 'h Exact /aaa');
@@ -71,7 +71,7 @@ t.test(
   'an exact host wins over a single-label wildcard, which wins over a rule without a host',
   async (t) => {
     const hosts = ['www.Example.com', '*.example.com', undefined];
-    const table = new RouteTable([makeIngress('a', { rules: hosts.map((host) => rule(host, 'Prefix /')) })]);
+    const table = new RouteTable([makeIngress('a', { rules: hosts.map((host) => makeRule(host, 'Prefix /')) })]);
     t.equal(findService(table, 'www.example.com/'), 'www.Example.com Prefix /');
     t.equal(findService(table, 'api.example.com/'), '*.example.com Prefix /');
     t.equal(findService(table, 'a.b.example.com/'), 'Prefix /');
@@ -83,8 +83,8 @@ t.test(
   "an unmatched path uses the host's default backend, or else that of an Ingress without rules",
   async (t) => {
     const table = new RouteTable([
-      makeIngress('a', { rules: [rule('a', 'Prefix /x')], defaultBackend: makeBackend('rest of a') }),
-      makeIngress('b', { rules: [rule('b', 'Prefix /x')] }),
+      makeIngress('a', { rules: [makeRule('a', 'Prefix /x')], defaultBackend: makeBackend('rest of a') }),
+      makeIngress('b', { rules: [makeRule('b', 'Prefix /x')] }),
       makeIngress('c', { defaultBackend: makeBackend('everything else') }),
     ]);
     t.equal(findService(table, 'a/y'), 'rest of a');

@@ -15,8 +15,8 @@ t.test(
     cluster.startControllers(createMachineProvider({ loadBalancers: { range } }));
     await cluster.createLoadBalancer('a');
     await cluster.createLoadBalancer('b', { ports: [{ port: 53, protocol: 'UDP' }] });
-    t.equal(await cluster.published('a'), '127.160.0.1');
-    t.equal(await cluster.published('b'), '127.160.0.2');
+    t.equal(await cluster.waitForAddress('a'), '127.160.0.1');
+    t.equal(await cluster.waitForAddress('b'), '127.160.0.2');
     const serviceA = await cluster.get<Service>(serviceKind, 'a');
     t.strictSame(serviceA.metadata.finalizers, [finalizer]);
     t.strictSame(serviceA.status?.loadBalancer, { ingress: [{ ip: '127.160.0.1', ipMode: 'VIP' }] });
@@ -31,7 +31,7 @@ t.test(
     await cluster.delete(serviceKind, 'a');
     await cluster.waitUntil('a is gone', async () => (await cluster.find(serviceKind, 'a')) === undefined);
     await cluster.createLoadBalancer('c');
-    t.equal(await cluster.published('c'), '127.160.0.3', 'a released address is not reused at once');
+    t.equal(await cluster.waitForAddress('c'), '127.160.0.3', 'a released address is not reused at once');
     t.strictSame(cluster.errors, []);
   },
 );
@@ -43,13 +43,13 @@ t.test(
     await cluster.addNode('node-1');
     cluster.startControllers(createMachineProvider({ loadBalancers: { range: '127.160.0.0/30' } }));
     for (const name of ['a', 'b']) await cluster.createLoadBalancer(name);
-    const originalAddresses = [await cluster.published('a'), await cluster.published('b')];
+    const originalAddresses = [await cluster.waitForAddress('a'), await cluster.waitForAddress('b')];
     await cluster.stopControllers();
     await cluster.patch(serviceKind, 'a', { spec: { type: 'ClusterIP' } });
     await cluster.createLoadBalancer('c');
     const { resourceVersion } = (await cluster.get(serviceKind, 'b')).metadata;
     cluster.startControllers(createMachineProvider({ loadBalancers: { range: '127.160.0.0/30' } }));
-    t.equal(await cluster.published('c'), originalAddresses[0], 'Service c gets the address that Service a released');
+    t.equal(await cluster.waitForAddress('c'), originalAddresses[0], 'Service c gets the address that Service a released');
     t.equal(await cluster.addressOf('b'), originalAddresses[1]);
     t.equal(
       (await cluster.get(serviceKind, 'b')).metadata.resourceVersion,
@@ -73,9 +73,9 @@ t.test('an exhausted address range is reported, and the Service gets the next fr
     'SyncLoadBalancerFailed: Error syncing load balancer: failed to ensure load balancer: all addresses in 127.160.0.0/30 are taken',
   ]);
   t.equal(await cluster.addressOf('c'), undefined);
-  const released = await cluster.addressOf('b');
+  const releasedAddress = await cluster.addressOf('b');
   await cluster.delete(serviceKind, 'b');
-  t.equal(await cluster.published('c'), released);
+  t.equal(await cluster.waitForAddress('c'), releasedAddress);
   t.strictSame(cluster.errors, []);
 });
 
@@ -84,7 +84,7 @@ t.test('loadBalancerIP selects a free address of the range', async (t) => {
   await cluster.addNode('node-1');
   cluster.startControllers(createMachineProvider({ loadBalancers: { range } }));
   await cluster.createLoadBalancer('a', { loadBalancerIP: '127.160.9.9' });
-  t.equal(await cluster.published('a'), '127.160.9.9');
+  t.equal(await cluster.waitForAddress('a'), '127.160.9.9');
   await cluster.patch(serviceKind, 'a', { spec: { loadBalancerIP: '127.160.9.10' } });
   await cluster.waitUntil('a has moved', async () => (await cluster.addressOf('a')) === '127.160.9.10');
   await cluster.createLoadBalancer('b', { loadBalancerIP: '192.0.2.1' });
@@ -104,7 +104,7 @@ t.test('Services of other controllers are left alone', async (t) => {
   cluster.startControllers(createMachineProvider({ loadBalancers: { range } }));
   await cluster.createLoadBalancer('classed', { loadBalancerClass: 'example.com/other' });
   await cluster.createLoadBalancer('taken-over');
-  await cluster.published('taken-over');
+  await cluster.waitForAddress('taken-over');
   const ingress = [{ ip: '192.0.2.7', ipMode: 'VIP' }];
   await cluster.patch(serviceKind, 'taken-over', { status: { loadBalancer: { ingress } } }, 'status');
   await cluster.advance(120_000);
@@ -121,8 +121,8 @@ t.test(
   'the address appears only when it can be used: a node is ready, and a port can be opened',
   async (t) => {
     const cluster = await CloudCluster.start(t);
-    let problem: PortProblem | undefined = 'notAllowed';
-    cluster.startControllers(createMachineProvider({ loadBalancers: { range, tryPort: async () => problem } }));
+    let portProblem: PortProblem | undefined = 'notAllowed';
+    cluster.startControllers(createMachineProvider({ loadBalancers: { range, tryPort: async () => portProblem } }));
     await cluster.createLoadBalancer('a');
     await cluster.waitUntil(
       'the lack of a ready node is reported',
@@ -137,9 +137,9 @@ t.test(
       'sudo sysctl -w net.ipv4.ip_unprivileged_port_start=80 | sudo tee -a /etc/sysctl.d/99-kubelab.conf',
     );
     t.equal(await cluster.addressOf('a'), undefined);
-    problem = undefined;
-    t.equal(await cluster.published('a'), '127.160.0.1');
-    problem = 'inUse'; // kube-proxy uses the port, because it serves the published address.
+    portProblem = undefined;
+    t.equal(await cluster.waitForAddress('a'), '127.160.0.1');
+    portProblem = 'inUse'; // kube-proxy uses the port, because it serves the published address.
     await cluster.patch(serviceKind, 'a', { spec: { ports: [{ name: 'other', port: 81 }] } });
     await cluster.advance(30_000);
     t.equal(await cluster.addressOf('a'), '127.160.0.1');
@@ -165,7 +165,7 @@ t.test('after a change of the range, Services get new addresses', async (t) => {
   await cluster.addNode('node-1');
   cluster.startControllers(createMachineProvider({ loadBalancers: { range } }));
   await cluster.createLoadBalancer('a');
-  await cluster.published('a');
+  await cluster.waitForAddress('a');
   await cluster.stopControllers();
   cluster.startControllers(createMachineProvider({ loadBalancers: { range: '127.161.0.0/16' } }));
   await cluster.waitUntil('a has moved', async () => (await cluster.addressOf('a')) === '127.161.0.1');

@@ -15,7 +15,7 @@ import { apiServiceKind } from './kinds.js';
  * Discovery is repeated periodically, because an extension API server can change its resources without a
  * change of its APIService.
  */
-const rediscoverMs = 30_000;
+const discoveryIntervalMs = 30_000;
 
 export interface KindHandlers {
   /** Called when the API starts to serve a kind. */
@@ -114,8 +114,8 @@ class AggregatedKinds {
     context.stopping.addEventListener('abort', () => queue.stop(), { once: true });
     const refresh = async (_key: string, callContext: CallContext) => {
       const { kinds } = await discoverAggregatedKinds(context, callContext);
-      if (!context.stopping.aborted) this.#replace(kinds);
-      return apiServices.list().some(isAggregated) ? { requeueAfterMs: rediscoverMs } : undefined;
+      if (!context.stopping.aborted) this.#replaceKinds(kinds);
+      return apiServices.list().some(isAggregated) ? { requeueAfterMs: discoveryIntervalMs } : undefined;
     };
     void runWorkers(queue, refresh, { workers: 1, log: context.log, name: 'discovery' });
   }
@@ -125,7 +125,7 @@ class AggregatedKinds {
     this.#subscribers.push(handlers);
   }
 
-  #replace(discoveredKinds: readonly KindInfo[]): void {
+  #replaceKinds(discoveredKinds: readonly KindInfo[]): void {
     const previousKinds = this.kinds;
     // Reuse the KindInfo object of an unchanged kind, because shared informers are keyed by that object.
     this.kinds = discoveredKinds.map((kind) => previousKinds.find((previousKind) => deepEqual(previousKind, kind)) ?? kind);

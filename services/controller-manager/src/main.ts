@@ -1,4 +1,4 @@
-import { clientFlags, programOf, runComponent } from '@kubelab/component';
+import { clientFlags, programConfigOf, runComponent } from '@kubelab/component';
 import { readSigner } from './controllers/auth/certificates.js';
 import { readTokenKey } from './controllers/auth/service-account-tokens.js';
 import { nodeMonitorGraceMsDefault } from './controllers/nodes/node-heartbeats.js';
@@ -72,7 +72,7 @@ void runComponent({
     };
     // If the user has configured an external controller-manager binary, run that instead of the built-in
     // controllers.
-    const program = programOf(flags);
+    const program = programConfigOf(flags);
     if (program !== undefined) {
       const { startProgram } = await import('./program.js');
       const keyFiles = Object.fromEntries(keyFlags.map((flag) => [flag, flags[flag]]));

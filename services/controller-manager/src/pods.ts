@@ -12,12 +12,12 @@ export function isActive(pod: Pod): boolean {
   return !isTerminating(pod) && !isFinished(pod);
 }
 
-export function readyCondition(pod: Pod) {
+export function readyConditionOf(pod: Pod) {
   return pod.status?.conditions?.find((condition) => condition.type === 'Ready');
 }
 
 export function isReady(pod: Pod): boolean {
-  return readyCondition(pod)?.status === 'True';
+  return readyConditionOf(pod)?.status === 'True';
 }
 
 /**
@@ -29,7 +29,7 @@ export function availability(
   minReadySeconds: number,
   nowMs: number,
 ): { available: boolean; availableInMs?: number } {
-  const condition = readyCondition(pod);
+  const condition = readyConditionOf(pod);
   if (condition?.status !== 'True') return { available: false };
   const sinceMs = nowMs - Date.parse(condition.lastTransitionTime ?? '');
   const minReadyMs = minReadySeconds * 1000;
@@ -38,7 +38,7 @@ export function availability(
 }
 
 /** Returns the pod's address of an IP family, or undefined if it has none yet. */
-export function podAddress({ status }: Pod, family: IpFamily): string | undefined {
+export function podAddressOf({ status }: Pod, family: IpFamily): string | undefined {
   const addresses = [...(status?.podIPs ?? []).map(({ ip }) => ip), status?.podIP];
   return addresses.find((ip) => ip !== undefined && ip !== '' && ipFamilyOf(ip) === family);
 }

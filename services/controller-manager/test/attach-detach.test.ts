@@ -90,14 +90,14 @@ async function startCluster(t: Parameters<typeof TestCluster.start>[0], accessMo
   };
   /** Returns the names of the nodes that have a VolumeAttachment. */
   const attachedNodes = async () => (await listAttachments()).map(({ spec }) => spec.nodeName).sort();
-  const reported = async () => (await cluster.get<Node>(nodeKind, 'node-1')).status?.volumesAttached;
-  return { cluster, listAttachments, createPod, setAttachmentStatus, createCompetingPods, attachedNodes, reported };
+  const volumesAttached = async () => (await cluster.get<Node>(nodeKind, 'node-1')).status?.volumesAttached;
+  return { cluster, listAttachments, createPod, setAttachmentStatus, createCompetingPods, attachedNodes, volumesAttached };
 }
 
 t.test(
   'a pod gets an attachment, and its node lists the volume once the driver has attached it',
   async (t) => {
-    const { cluster, listAttachments, createPod, setAttachmentStatus, reported } = await startCluster(t);
+    const { cluster, listAttachments, createPod, setAttachmentStatus, volumesAttached } = await startCluster(t);
     await createPod('a', 'node-1');
     t.match(await listAttachments(), [
       {
@@ -107,16 +107,16 @@ t.test(
     ]);
     await cluster.advance(120_000);
     await setAttachmentStatus({ attachError: { message: 'no room' } });
-    t.equal(await reported(), undefined);
+    t.equal(await volumesAttached(), undefined);
     await setAttachmentStatus({ attached: true, attachError: null });
-    t.strictSame(await reported(), [{ name: uniqueName, devicePath: '' }]);
+    t.strictSame(await volumesAttached(), [{ name: uniqueName, devicePath: '' }]);
     t.strictSame(await cluster.events(), [
       'FailedAttachVolume: AttachVolume.Attach failed for volume "v" : timed out waiting for external-attacher of disk.example CSI driver to attach volume x',
       'FailedAttachVolume: AttachVolume.Attach failed for volume "v" : no room',
       'SuccessfulAttachVolume: AttachVolume.Attach succeeded for volume "v" ',
     ]);
     await cluster.patch(podKind, 'a', { status: { phase: 'Succeeded' } }, 'status');
-    t.strictSame([await listAttachments(), await reported(), cluster.errors], [[], undefined, []]);
+    t.strictSame([await listAttachments(), await volumesAttached(), cluster.errors], [[], undefined, []]);
   },
 );
 
@@ -145,14 +145,14 @@ t.test('a volume that a healthy node uses is never detached', async (t) => {
 });
 
 t.test("a terminating pod's volume stays on a lost node until the out-of-service taint", async (t) => {
-  const { cluster, createCompetingPods, attachedNodes, reported } = await startCluster(t);
+  const { cluster, createCompetingPods, attachedNodes, volumesAttached } = await startCluster(t);
   await createCompetingPods();
   await cluster.patch(nodeKind, 'node-1', notReadyPatch, 'status');
   await cluster.delete(podKind, 'a');
   await cluster.advance(5_000);
   t.strictSame(await attachedNodes(), ['node-1']);
   await cluster.patch(nodeKind, 'node-1', outOfServicePatch);
-  t.strictSame([await attachedNodes(), await reported()], [['node-2'], undefined]);
+  t.strictSame([await attachedNodes(), await volumesAttached()], [['node-2'], undefined]);
 });
 
 t.test('a volume is force-detached from a lost node six minutes after its pod is deleted', async (t) => {

@@ -85,21 +85,21 @@ t.test('the recommended replica count is proportional to CPU utilization', async
 });
 
 t.test('each container needs a request for the measured resource, including sidecars', async (t) => {
-  const requesting = (name: string, cpu?: string): Container => ({
+  const containerWithCpu = (name: string, cpu?: string): Container => ({
     name,
     ...(cpu === undefined ? {} : { resources: { requests: { cpu } } }),
   });
-  const sidecar = (cpu?: string): Container => ({ ...requesting('proxy', cpu), restartPolicy: 'Always' });
-  const mainContainer = requesting('main', '1');
+  const sidecar = (cpu?: string): Container => ({ ...containerWithCpu('proxy', cpu), restartPolicy: 'Always' });
+  const mainContainer = containerWithCpu('main', '1');
   const table: readonly (readonly [spec: PodSpec, replicas: number | string])[] = [
     [{ containers: [mainContainer], initContainers: [sidecar('3')] }, 1],
-    [{ containers: [mainContainer], initContainers: [requesting('prepares')] }, 4],
+    [{ containers: [mainContainer], initContainers: [containerWithCpu('prepares')] }, 4],
     [
       { containers: [mainContainer], initContainers: [sidecar()] },
       'missing request for cpu in container proxy of Pod p',
     ],
-    [{ containers: [mainContainer, requesting('other')] }, 'missing request for cpu in container other of Pod p'],
-    [{ containers: [requesting('main', '0')] }, 'no metrics returned matched known pods'],
+    [{ containers: [mainContainer, containerWithCpu('other')] }, 'missing request for cpu in container other of Pod p'],
+    [{ containers: [containerWithCpu('main', '0')] }, 'no metrics returned matched known pods'],
   ];
   for (const [spec, replicas] of table) {
     const byContainer = { main: 1, proxy: 1 };
@@ -118,9 +118,9 @@ t.test('each container needs a request for the measured resource, including side
 });
 
 t.test('scaling is limited by stabilization windows, policies and maxReplicas', async (t) => {
-  const plain = { maxReplicas: 20, minReplicas: 1, scaleTargetRef: { kind: 'Deployment', name: 'd' } };
-  t.equal(decideReplicas(plain, newHistory(), { currentReplicas: 1, desiredReplicas: 18, nowMs: 0 }).replicas, 4);
-  const spec = { ...plain, behavior: {} };
+  const baseSpec = { maxReplicas: 20, minReplicas: 1, scaleTargetRef: { kind: 'Deployment', name: 'd' } };
+  t.equal(decideReplicas(baseSpec, newHistory(), { currentReplicas: 1, desiredReplicas: 18, nowMs: 0 }).replicas, 4);
+  const spec = { ...baseSpec, behavior: {} };
   const atSecond = (seconds: number) => startMs + seconds * 1000;
   const history = newHistory();
   t.match(
@@ -188,7 +188,7 @@ const makeAutoscaler = (): HorizontalPodAutoscaler => ({
 });
 
 t.test('scaling up under load and down afterwards, with events and conditions', async (t) => {
-  let perPod = 200;
+  let millicoresPerPod = 200;
   let cluster: TestCluster | undefined;
   const mockResponse = ({ path }: { path: string }) => {
     if (!path.startsWith('/apis/metrics.k8s.io/')) return undefined;
@@ -199,7 +199,7 @@ t.test('scaling up under load and down afterwards, with events and conditions', 
         metadata: { name },
         timestamp,
         window: '15s',
-        containers: [{ name: 'main', usage: { cpu: `${perPod}m` } }],
+        containers: [{ name: 'main', usage: { cpu: `${millicoresPerPod}m` } }],
       })),
     };
   };
@@ -212,8 +212,8 @@ t.test('scaling up under load and down afterwards, with events and conditions', 
   await testCluster.create(deploymentKind, makeDeployment());
   await testCluster.advance(60_000);
   await testCluster.create(autoscalerKind, makeAutoscaler());
-  const replicas = async () => (await testCluster.get<Deployment>(deploymentKind, 'web')).spec?.replicas;
-  await testCluster.waitUntil('five', async () => (await replicas()) === 5, 120_000);
+  const getReplicas = async () => (await testCluster.get<Deployment>(deploymentKind, 'web')).spec?.replicas;
+  await testCluster.waitUntil('five', async () => (await getReplicas()) === 5, 120_000);
   t.match(
     (await testCluster.events('SuccessfulRescale'))[0],
     /New size: \d; reason: cpu resource utilization \(percentage of request\) above target/,
@@ -224,10 +224,10 @@ t.test('scaling up under load and down afterwards, with events and conditions', 
     (await status())?.conditions?.find((condition) => condition.type === 'ScalingLimited'),
     { status: 'True', reason: 'TooManyReplicas' },
   );
-  perPod = 5;
+  millicoresPerPod = 5;
   await testCluster.advance(200_000);
-  t.equal(await replicas(), 5, 'stabilized');
-  await testCluster.waitUntil('one', async () => (await replicas()) === 1, 400_000);
+  t.equal(await getReplicas(), 5, 'stabilized');
+  await testCluster.waitUntil('one', async () => (await getReplicas()) === 1, 400_000);
   t.match(
     (await status())?.conditions?.find((condition) => condition.type === 'ScalingActive'),
     { status: 'True', reason: 'ValidMetricFound' },
@@ -239,7 +239,7 @@ t.test('scaling up under load and down afterwards, with events and conditions', 
 });
 
 t.test('Pods, Object and External metrics are read from the custom and external metrics APIs', async (t) => {
-  const queue = { name: 'queue', selector: { matchLabels: { name: 'a' } } };
+  const queueMetric = { name: 'queue', selector: { matchLabels: { name: 'a' } } };
   const ingress = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', name: 'main' };
   const customApiPath = '/apis/custom.metrics.k8s.io';
   const requestedPaths: string[] = [];
@@ -272,13 +272,13 @@ t.test('Pods, Object and External metrics are read from the custom and external 
       type: 'Object',
       object: { metric: { name: 'hits' }, describedObject: ingress, target: { type: 'Value', value: '10' } },
     },
-    { type: 'External', external: { metric: queue, target: averageTarget('3') } },
+    { type: 'External', external: { metric: queueMetric, target: averageTarget('3') } },
   ];
   const { spec, ...rest } = makeAutoscaler();
   if (spec === undefined) throw new Error('an autoscaler has a spec');
   await testCluster.create(autoscalerKind, { ...rest, spec: { ...spec, maxReplicas: 3, metrics } });
-  const replicas = async () => (await testCluster.get<Deployment>(deploymentKind, 'web')).spec?.replicas;
-  await testCluster.waitUntil('three', async () => (await replicas()) === 3, 60_000);
+  const getReplicas = async () => (await testCluster.get<Deployment>(deploymentKind, 'web')).spec?.replicas;
+  await testCluster.waitUntil('three', async () => (await getReplicas()) === 3, 60_000);
   t.strictSame(requestedPaths.slice(0, 3), [
     `${customApiPath}/v1beta2/namespaces/default/pods/*/requests?labelSelector,app=web`,
     `${customApiPath}/v1beta2/namespaces/default/ingresses.networking.k8s.io/main/hits?`,
@@ -288,7 +288,7 @@ t.test('Pods, Object and External metrics are read from the custom and external 
   t.match((await status())?.currentMetrics, [
     { type: 'Pods', pods: { metric: { name: 'requests' }, current: { averageValue: '1500m' } } },
     { type: 'Object', object: { describedObject: ingress, current: { value: '10' } } },
-    { type: 'External', external: { metric: queue } },
+    { type: 'External', external: { metric: queueMetric } },
   ]);
   isAdapterInstalled = false;
   await testCluster.advance(40_000);
@@ -301,7 +301,7 @@ t.test('Pods, Object and External metrics are read from the custom and external 
         /metric requests: unable to fetch metrics from .*: no custom metrics API \(custom.metrics.k8s.io\) registered$/,
     },
   );
-  t.equal(await replicas(), 3);
+  t.equal(await getReplicas(), 3);
 });
 
 t.test('without a metrics API the autoscaler sets ScalingActive to False and does not scale', async (t) => {
@@ -330,7 +330,7 @@ t.test('the HPA scales up from zero only if the HPA itself scaled the workload t
       path.includes('external.metrics')
         ? { preferredVersion: { version: 'v1' }, items: [{ value }] }
         : undefined,
-    refuse: ({ method, path }) => {
+    rejectRequest: ({ method, path }) => {
       // The writes after the scaling to zero are lost, as in a crash.
       if (isCrashed && method === 'PUT' && value === '0') return 'lost';
       isCrashed ||= method === 'PUT' && path.endsWith('/scale');

@@ -4,12 +4,12 @@ import type { CertificateSigningRequest } from '@kubelab/api';
 import { createAuthority } from '@kubelab/pki';
 import { Pkcs10CertificateRequestGenerator } from '@peculiar/x509';
 import t from 'tap';
-import { csrExpiryMsOf, rejectionReason } from '../src/controllers/auth/certificates.js';
+import { csrExpiryMsOf, findRejectionReason } from '../src/controllers/auth/certificates.js';
 import { certificateRequestKind } from '../src/kinds.js';
 import { TestCluster } from './harness.js';
 
 const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
-async function pemFor(commonName: string, organization: string): Promise<string> {
+async function createRequestPem(commonName: string, organization: string): Promise<string> {
   const keys = await crypto.subtle.generateKey(algorithm, true, ['sign', 'verify']);
   const request = await Pkcs10CertificateRequestGenerator.create({
     name: [{ CN: [commonName] }, { O: [organization] }],
@@ -46,7 +46,7 @@ t.test(
     });
     await cluster.create(
       certificateRequestKind,
-      makeCsr('node', await pemFor('system:node:n1', 'system:nodes'), 'kube-apiserver-client-kubelet'),
+      makeCsr('node', await createRequestPem('system:node:n1', 'system:nodes'), 'kube-apiserver-client-kubelet'),
     );
     await cluster.waitUntil(
       'signed',
@@ -72,7 +72,7 @@ t.test(
     t.equal(signedMs - Date.parse(certificate.validFrom), 300_000, 'backdated by five minutes');
     await cluster.create(
       certificateRequestKind,
-      makeCsr('person', await pemFor('ann', 'dev'), 'kube-apiserver-client'),
+      makeCsr('person', await createRequestPem('ann', 'dev'), 'kube-apiserver-client'),
     );
     await cluster.advance(5_000);
     t.equal(
@@ -82,18 +82,18 @@ t.test(
     );
     await cluster.advance(3_660_000);
     t.equal(await findRequest(cluster, 'node'), undefined);
-    const person = await findRequest(cluster, 'person');
-    const requestedMs = Date.parse(person?.metadata.creationTimestamp ?? '');
+    const userRequest = await findRequest(cluster, 'person');
+    const requestedAtMs = Date.parse(userRequest?.metadata.creationTimestamp ?? '');
     t.equal(
-      person === undefined ? 0 : csrExpiryMsOf(person),
-      requestedMs + 24 * 3_600_000,
+      userRequest === undefined ? 0 : csrExpiryMsOf(userRequest),
+      requestedAtMs + 24 * 3_600_000,
       'a pending request expires after a day',
     );
     const conditions = [{ type: 'Checked', status: 'True', lastTransitionTime: '2020-01-01T00:00:00Z' }];
-    const csrWithOtherCondition = { ...makeCsr('person', '', 'kube-apiserver-client'), ...person, status: { conditions } };
+    const csrWithOtherCondition = { ...makeCsr('person', '', 'kube-apiserver-client'), ...userRequest, status: { conditions } };
     t.equal(
       csrExpiryMsOf(csrWithOtherCondition),
-      requestedMs + 24 * 3_600_000,
+      requestedAtMs + 24 * 3_600_000,
       'an unrelated condition does not change the expiry',
     );
     t.strictSame(cluster.errors, []);
@@ -134,10 +134,10 @@ t.test('each signer rejects invalid subjects, SANs and usages', async (t) => {
     ['kubelet-serving', { ipAddresses: ['192.0.2.1'] }, ['digital signature', 'server auth'], undefined],
     ['kubelet-serving', {}, ['digital signature', 'server auth'], 'DNS or IP subjectAltName is required'],
   ];
-  for (const [signer, requested, usages, expectedReason] of table)
+  for (const [signer, overrides, usages, expectedReason] of table)
     t.equal(
-      rejectionReason(`kubernetes.io/${signer}`, { ...nodeSubject, ...requested }, usages),
+      findRejectionReason(`kubernetes.io/${signer}`, { ...nodeSubject, ...overrides }, usages),
       expectedReason,
-      `${signer} ${JSON.stringify(requested)}`,
+      `${signer} ${JSON.stringify(overrides)}`,
     );
 });

@@ -13,7 +13,7 @@ import {
   revisionLabels,
   ownedBy,
   podInState,
-  revisionsOf,
+  makeRevisions,
   Scene,
   workload,
 } from './scene.js';
@@ -29,7 +29,7 @@ function makeDaemonPod(name: string, state = 'Ready', metadata: Metadata = {}): 
 /** Sets up the DaemonSet with the nodes a and b, and a node t that has a NoSchedule taint. */
 function sceneOf(spec: object, ...pods: Pod[]): Scene {
   const tainted = { ...baseObject('Node', 't'), spec: { taints: [{ key: 'k', effect: 'NoSchedule' }] } };
-  const revisions = revisionsOf(daemonSet, 'old', 'unused', 'spare', 'new');
+  const revisions = makeRevisions(daemonSet, 'old', 'unused', 'spare', 'new');
   return new Scene(
     daemonSetController,
     { ...daemonSet, spec: { ...workload, ...spec } },

@@ -20,14 +20,14 @@ const imageOf = (pod: Pod) => pod.spec?.containers[0]?.image;
 const withImage = (name: string) => ({
   spec: { template: { spec: { containers: [{ name: 'main', image: name }] } } },
 });
-const podNodes = async (cluster: TestCluster) =>
+const listPodNodes = async (cluster: TestCluster) =>
   (await cluster.listPods()).map((pod) => pod.spec?.nodeName).sort();
 
 t.test('a DaemonSet has one pod per node, with affinity and tolerations for node problems', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(daemonSetKind, makeDaemonSet());
   await cluster.waitUntil('3 ready', async () => (await status(cluster))?.numberReady === 3);
-  t.strictSame(await podNodes(cluster), nodes);
+  t.strictSame(await listPodNodes(cluster), nodes);
   t.match(await status(cluster), {
     desiredNumberScheduled: 3,
     currentNumberScheduled: 3,
@@ -51,7 +51,7 @@ t.test('a DaemonSet has one pod per node, with affinity and tolerations for node
       key,
     );
   await cluster.addNode('node-4');
-  await cluster.waitUntil('a fourth', async () => (await podNodes(cluster)).includes('node-4'));
+  await cluster.waitUntil('a fourth', async () => (await listPodNodes(cluster)).includes('node-4'));
   t.strictSame(cluster.errors, []);
 });
 
@@ -62,17 +62,17 @@ t.test('taints and selectors restrict nodes; NoExecute evicts pods, NoSchedule d
   await cluster.patch(nodeKind, 'node-2', { spec: { unschedulable: true } });
   await cluster.create(daemonSetKind, makeDaemonSet());
   await cluster.waitUntil('2 ready', async () => (await status(cluster))?.numberReady === 2);
-  t.strictSame(await podNodes(cluster), ['node-2', 'node-3'], 'a cordoned node has its daemon');
+  t.strictSame(await listPodNodes(cluster), ['node-2', 'node-3'], 'a cordoned node has its daemon');
   await cluster.patch(nodeKind, 'node-2', taint('NoSchedule'));
   await cluster.waitUntil('misscheduled', async () => (await status(cluster))?.numberMisscheduled === 1);
-  t.strictSame(await podNodes(cluster), ['node-2', 'node-3']);
+  t.strictSame(await listPodNodes(cluster), ['node-2', 'node-3']);
   await cluster.patch(nodeKind, 'node-2', taint('NoExecute'));
-  await cluster.waitUntil('driven out', async () => (await podNodes(cluster)).join() === 'node-3');
+  await cluster.waitUntil('driven out', async () => (await listPodNodes(cluster)).join() === 'node-3');
   await cluster.patch(nodeKind, 'node-3', { metadata: { labels: { disk: 'ssd' } } });
   await cluster.patch(daemonSetKind, 'agent', {
     spec: { template: { spec: { nodeSelector: { disk: 'hdd' } } } },
   });
-  await cluster.waitUntil('none fits', async () => (await podNodes(cluster)).length === 0);
+  await cluster.waitUntil('none fits', async () => (await listPodNodes(cluster)).length === 0);
   t.equal((await status(cluster))?.desiredNumberScheduled, 0);
 });
 

@@ -25,7 +25,7 @@ const startCluster = (
   });
 const getDeployment = (cluster: TestCluster) => cluster.get<Deployment>(deploymentKind, 'web');
 const status = async (cluster: TestCluster) => (await getDeployment(cluster)).status;
-const progressing = async (cluster: TestCluster) =>
+const getProgressing = async (cluster: TestCluster) =>
   (await status(cluster))?.conditions?.find((condition) => condition.type === 'Progressing');
 const listReplicaSets = (cluster: TestCluster) => cluster.list<ReplicaSet>(replicaSetKind);
 const isRolledOut = async (cluster: TestCluster) => {
@@ -44,7 +44,7 @@ t.test('a rollout respects maxSurge and maxUnavailable, and reports its progress
   const strategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1, maxUnavailable: 1 } };
   await cluster.create(deploymentKind, makeDeployment(5, { strategy }));
   await cluster.waitUntil('5 available', () => isRolledOut(cluster));
-  t.match(await progressing(cluster), {
+  t.match(await getProgressing(cluster), {
     status: 'True',
     reason: 'NewReplicaSetAvailable',
     message: /^ReplicaSet "web-\w+" has successfully progressed\.$/,
@@ -71,7 +71,7 @@ t.test('the status of a new Deployment is written exactly once', async (t) => {
   const written: string[] = [];
   const cluster = await TestCluster.start(t, {
     controllers: ['deployment'],
-    refuse: ({ method, path }) => {
+    rejectRequest: ({ method, path }) => {
       if (method === 'PUT') written.push(path);
       return undefined;
     },
@@ -83,11 +83,11 @@ t.test('the status of a new Deployment is written exactly once', async (t) => {
 });
 
 t.test('the first ReplicaSet is created with all replicas, without a separate scaling request', async (t) => {
-  const resized: string[] = [];
+  const patchedPaths: string[] = [];
   const cluster = await TestCluster.start(t, {
     controllers: ['deployment'],
-    refuse: ({ method, path }) => {
-      if (method === 'PATCH' && path.includes('/replicasets/')) resized.push(path);
+    rejectRequest: ({ method, path }) => {
+      if (method === 'PATCH' && path.includes('/replicasets/')) patchedPaths.push(path);
       return undefined;
     },
   });
@@ -95,7 +95,7 @@ t.test('the first ReplicaSet is created with all replicas, without a separate sc
   await cluster.advance(10_000);
   const [set] = await listReplicaSets(cluster);
   t.equal(set?.spec?.replicas, 3);
-  t.strictSame(resized, []);
+  t.strictSame(patchedPaths, []);
   t.match(await cluster.events('ScalingReplicaSet'), [/: Scaled up replica set web-\w+ from 0 to 3$/]);
   t.strictSame(cluster.errors, []);
 });
@@ -104,7 +104,7 @@ t.test('a late request of a former leader does not resize a set that its success
   const scalePatches: unknown[] = [];
   const cluster = await TestCluster.start(t, {
     controllers: ['deployment'],
-    refuse: ({ method, path, body }) => {
+    rejectRequest: ({ method, path, body }) => {
       if (method === 'PATCH' && path.includes('/replicasets/'))
         scalePatches.push(JSON.parse(new TextDecoder().decode(body)));
       return undefined;
@@ -131,13 +131,13 @@ t.test('a broken image leads to ProgressDeadlineExceeded, and a rollback recover
   await cluster.patch(deploymentKind, 'web', withImage('bad'));
   await cluster.advance(10_000);
   t.ok(((await status(cluster))?.availableReplicas ?? 0) >= 3, 'working pods keep running');
-  t.equal((await progressing(cluster))?.status, 'True');
+  t.equal((await getProgressing(cluster))?.status, 'True');
   await cluster.waitUntil(
     'late',
-    async () => (await progressing(cluster))?.reason === 'ProgressDeadlineExceeded',
+    async () => (await getProgressing(cluster))?.reason === 'ProgressDeadlineExceeded',
     120_000,
   );
-  t.match(await progressing(cluster), { status: 'False', message: /has timed out progressing\.$/ });
+  t.match(await getProgressing(cluster), { status: 'False', message: /has timed out progressing\.$/ });
   await cluster.patch(deploymentKind, 'web', withImage('node:1'));
   await cluster.waitUntil('restored', () => isRolledOut(cluster));
   t.equal((await listReplicaSets(cluster)).length, 2, 'the old set is reused');
@@ -146,7 +146,7 @@ t.test('a broken image leads to ProgressDeadlineExceeded, and a rollback recover
     'deployment.kubernetes.io/revision': '3',
     'deployment.kubernetes.io/revision-history': '1',
   });
-  t.match(await progressing(cluster), { status: 'True', reason: 'NewReplicaSetAvailable' });
+  t.match(await getProgressing(cluster), { status: 'True', reason: 'NewReplicaSetAvailable' });
 });
 
 t.test('revisions are exact 64-bit integers; an invalid one counts as 0', async (t) => {
@@ -176,18 +176,18 @@ t.test('Recreate never runs old and new pods at the same time', async (t) => {
   await cluster.waitUntil('3', () => isRolledOut(cluster));
   await cluster.patch(deploymentKind, 'web', withImage('node:2'));
   await cluster.advance(1_000);
-  const revision = (text: string) => ({
+  const metadataAtRevision = (text: string) => ({
     generation: 2,
     annotations: { 'deployment.kubernetes.io/revision': text },
   });
   t.equal((await listReplicaSets(cluster)).length, 1, 'no new set while old pods terminate');
-  t.has((await getDeployment(cluster)).metadata, revision('1'));
+  t.has((await getDeployment(cluster)).metadata, metadataAtRevision('1'));
   await cluster.waitUntil('new', async () => {
     const images = new Set((await cluster.listPods()).map(imageOf));
     t.ok(images.size <= 1, 'one version');
     return images.has('node:2') && isRolledOut(cluster);
   });
-  t.has((await getDeployment(cluster)).metadata, revision('2'));
+  t.has((await getDeployment(cluster)).metadata, metadataAtRevision('2'));
 });
 
 t.test('a paused rollout accepts changes and scaling; after resume it rolls out once', async (t) => {
@@ -199,7 +199,7 @@ t.test('a paused rollout accepts changes and scaling; after resume it rolls out 
   await cluster.patch(deploymentKind, 'web', { spec: { replicas: 3 } });
   await cluster.advance(20_000);
   t.strictSame((await cluster.listPods()).map(imageOf), ['node:1', 'node:1', 'node:1']);
-  t.match(await progressing(cluster), {
+  t.match(await getProgressing(cluster), {
     status: 'Unknown',
     reason: 'DeploymentPaused',
     message: 'Deployment is paused',

@@ -7,7 +7,7 @@ import { deploymentController } from '../src/controllers/workloads/deployment.js
 import { maxUnavailableOf, surgeOf } from '../src/controllers/workloads/deployment-limits.js';
 import { missingAnnotations, buildReplicaSet } from '../src/controllers/workloads/deployment-revisions.js';
 import { scaleProportionally } from '../src/controllers/workloads/deployment-rollout.js';
-import { rolloutStatus, withPauseAndStart } from '../src/controllers/workloads/deployment-status.js';
+import { computeRolloutStatus, withPauseAndStart } from '../src/controllers/workloads/deployment-status.js';
 import {
   atSecond,
   deletionMetadata,
@@ -21,9 +21,9 @@ import {
   workload,
 } from './scene.js';
 
-const prefix = 'deployment.kubernetes.io/';
-const recreate = { strategy: { type: 'Recreate' } };
-const rolling = (maxSurge: number | string, maxUnavailable: number | string = 1) => ({
+const annotationPrefix = 'deployment.kubernetes.io/';
+const recreateStrategy = { strategy: { type: 'Recreate' } };
+const rollingStrategy = (maxSurge: number | string, maxUnavailable: number | string = 1) => ({
   strategy: { rollingUpdate: { maxSurge, maxUnavailable } },
 });
 const makeDeployment = (
@@ -43,7 +43,7 @@ function setOf(
   extraAnnotations: Record<string, number | string> = {},
 ): ReplicaSet {
   const annotations = Object.fromEntries(
-    Object.entries({ revision, ...extraAnnotations }).map(([key, value]) => [prefix + key, String(value)]),
+    Object.entries({ revision, ...extraAnnotations }).map(([key, value]) => [annotationPrefix + key, String(value)]),
   );
   return {
     ...baseObject('ReplicaSet', image, {
@@ -59,10 +59,10 @@ function setOf(
 t.test('maxSurge is rounded up, maxUnavailable down, and they are not both zero', async (t) => {
   for (const [spec, expected] of [
     [{}, [3, 2]],
-    [rolling(0, '5%'), [0, 1]],
-    [rolling(1, 0), [1, 0]],
-    [rolling(0, 20), [0, 10]],
-    [recreate, [0, 0]],
+    [rollingStrategy(0, '5%'), [0, 1]],
+    [rollingStrategy(1, 0), [1, 0]],
+    [rollingStrategy(0, 20), [0, 10]],
+    [recreateStrategy, [0, 0]],
   ] as const)
     t.strictSame(
       [surgeOf, maxUnavailableOf].map((limit) => limit(makeDeployment({ replicas: 10, ...spec }))),
@@ -72,18 +72,18 @@ t.test('maxSurge is rounded up, maxUnavailable down, and they are not both zero'
 
 t.test('scaling favours the larger ReplicaSet; in a tie, the newer grows, the older shrinks', async (t) => {
   const cases: [old: number, current: number, spec: object, steps: string][] = [
-    [8, 5, { replicas: 15, ...rolling(3) }, 'old=11 new=7'],
+    [8, 5, { replicas: 15, ...rollingStrategy(3) }, 'old=11 new=7'],
     [1, 1, { replicas: 3 }, 'new=2 old=1'],
     [2, 2, { replicas: 3 }, 'old=1 new=2'],
     [6, 3, { replicas: 3 }, 'old=2 new=1'],
-    [3, 6, { replicas: 0, ...rolling(3) }, 'new=0 old=0'],
+    [3, 6, { replicas: 0, ...rollingStrategy(3) }, 'new=0 old=0'],
     [2, 0, { replicas: 5 }, 'old=5'],
     [0, 0, { replicas: 5 }, 'new=5'],
     [0, 5, { replicas: 5 }, ''],
-    [2, 2, { replicas: 5, ...recreate }, ''],
+    [2, 2, { replicas: 5, ...recreateStrategy }, ''],
   ];
   const stepsOf = (spec: object, old: ReplicaSet, current: ReplicaSet) =>
-    scaleProportionally(makeDeployment({ ...rolling(0), ...spec }), [old, current], current)
+    scaleProportionally(makeDeployment({ ...rollingStrategy(0), ...spec }), [old, current], current)
       .map(({ set, replicas }) => `${set.metadata.name}=${replicas}`)
       .join(' ');
   for (const [old, current, spec, expected] of cases) {
@@ -94,7 +94,7 @@ t.test('scaling favours the larger ReplicaSet; in a tie, the newer grows, the ol
     );
   }
   const [spec, old, saturatedSet] = [
-    { replicas: 3, ...rolling(2) },
+    { replicas: 3, ...rollingStrategy(2) },
     setOf('old', 1, 2),
     setOf('new', 2, 3, { 'desired-replicas': 3 }),
   ];
@@ -115,7 +115,7 @@ t.test('Progressing is renewed by any progress, and fails only after the deadlin
     lastUpdateTime: atSecond(0),
     lastTransitionTime: atSecond(-9),
   };
-  const renewed = { ...updated, lastUpdateTime: atSecond(601) };
+  const renewedCondition = { ...updated, lastUpdateTime: atSecond(601) };
   const progressingAfter = (seconds: number, previousStatus: object, spec = {}) => {
     const status = {
       replicas: 3,
@@ -124,7 +124,7 @@ t.test('Progressing is renewed by any progress, and fails only after the deadlin
       conditions: [updated],
       ...previousStatus,
     };
-    return rolloutStatus(
+    return computeRolloutStatus(
       makeDeployment({ replicas: 3, ...spec }, status),
       sets,
       sceneStartMs + seconds * 1000,
@@ -136,7 +136,7 @@ t.test('Progressing is renewed by any progress, and fails only after the deadlin
     lastTransitionTime: atSecond(601),
   });
   for (const previousStatus of [{ replicas: 4 }, { availableReplicas: 2 }, { replicas: 2, updatedReplicas: 0 }])
-    t.hasStrict(progressingAfter(601, previousStatus), renewed);
+    t.hasStrict(progressingAfter(601, previousStatus), renewedCondition);
   t.equal(progressingAfter(601, {}, { progressDeadlineSeconds: 2 ** 31 - 1 }), undefined);
 });
 
@@ -157,7 +157,7 @@ t.test('a complete rollout stays complete when pods fail, and reports ReplicaFai
       status: { replicas: 3, availableReplicas, conditions: [failureCondition] },
     };
     t.hasStrict(
-      rolloutStatus(makeDeployment({ replicas: 4 }, { conditions: [completeCondition] }), { currentSet, oldSets: [] }, sceneStartMs),
+      computeRolloutStatus(makeDeployment({ replicas: 4 }, { conditions: [completeCondition] }), { currentSet, oldSets: [] }, sceneStartMs),
       {
         unavailableReplicas: 4 - availableReplicas,
         conditions: [completeCondition, { type: 'Available', status }, failureCondition],
@@ -184,7 +184,7 @@ t.test('pausing and resuming are recorded, but do not hide a missed deadline', a
 });
 
 t.test('the revision-history annotation and the ReplicaSet name are truncated to their limits', async (t) => {
-  const annotatedDeployment = makeDeployment({}, {}, { annotations: { note: 'x', [`${prefix}max-replicas`]: '9' } });
+  const annotatedDeployment = makeDeployment({}, {}, { annotations: { note: 'x', [`${annotationPrefix}max-replicas`]: '9' } });
   const annotationsForHistory = (history: string) =>
     missingAnnotations(annotatedDeployment, setOf('new', 30, 1, { 'revision-history': history }), [
       setOf('b', 31, 0),
@@ -192,14 +192,14 @@ t.test('the revision-history annotation and the ReplicaSet name are truncated to
     ]);
   t.strictSame(annotationsForHistory('1'), {
     note: 'x',
-    [`${prefix}revision`]: '32',
-    [`${prefix}revision-history`]: '1,30',
+    [`${annotationPrefix}revision`]: '32',
+    [`${annotationPrefix}revision-history`]: '1,30',
   });
   const longHistory = `${'2,'.repeat(998)}2`;
   for (const history of [longHistory, `1,${longHistory}`])
-    t.equal(annotationsForHistory(history)[`${prefix}revision-history`], `${longHistory},30`);
+    t.equal(annotationsForHistory(history)[`${annotationPrefix}revision-history`], `${longHistory},30`);
   t.strictSame(missingAnnotations(makeDeployment(), setOf('new', 9, 1), [setOf('old', 1, 0)]), {});
-  t.strictSame(missingAnnotations(makeDeployment(), undefined, []), { [`${prefix}revision`]: '1' });
+  t.strictSame(missingAnnotations(makeDeployment(), undefined, []), { [`${annotationPrefix}revision`]: '1' });
   t.equal(buildReplicaSet(makeDeployment({}, {}, { name: 'x'.repeat(253) }), []).metadata.name.length, 253);
 });
 
@@ -208,7 +208,7 @@ t.test('Recreate waits for running old pods, but not for failed or unrelated pod
   const terminatingPod = podInState('Ready', 'last', { ...deletionMetadata, ...ownedBy(old) });
   const scene = new Scene(
     deploymentController,
-    makeDeployment(recreate),
+    makeDeployment(recreateStrategy),
     old,
     setOf('older', 0, 0),
     terminatingPod,
@@ -218,7 +218,7 @@ t.test('Recreate waits for running old pods, but not for failed or unrelated pod
   t.strictSame([await scene.run(), await scene.remove(terminatingPod).run()], [[], ['POST replicasets']]);
   t.hasStrict(scene.status, { conditions: [{ reason: 'NewReplicaSetCreated' }] });
   t.strictSame(
-    await new Scene(deploymentController, makeDeployment(recreate), { ...old, status: { replicas: 1 } }).run(),
+    await new Scene(deploymentController, makeDeployment(recreateStrategy), { ...old, status: { replicas: 1 } }).run(),
     [],
   );
 });

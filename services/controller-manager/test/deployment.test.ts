@@ -6,18 +6,18 @@ import { sortForDeletion } from '../src/common/deletion-order.js';
 import { Expectations } from '../src/common/expectations.js';
 import { slowStart } from '../src/common/pod-control.js';
 import { planRollout, scaleProportionally } from '../src/controllers/workloads/deployment-rollout.js';
-import { rolloutStatus } from '../src/controllers/workloads/deployment-status.js';
+import { computeRolloutStatus } from '../src/controllers/workloads/deployment-status.js';
 
 const template = { metadata: { name: '', labels: { app: 'a' } }, spec: { containers: [] } };
 
 function makeDeployment(
   replicas: number,
-  rolling: { maxSurge?: number | string; maxUnavailable?: number | string } | 'Recreate' = {},
+  strategyOptions: { maxSurge?: number | string; maxUnavailable?: number | string } | 'Recreate' = {},
 ): Deployment {
   const strategy =
-    rolling === 'Recreate'
+    strategyOptions === 'Recreate'
       ? { type: 'Recreate' }
-      : { type: 'RollingUpdate', rollingUpdate: { maxSurge: '25%', maxUnavailable: '25%', ...rolling } };
+      : { type: 'RollingUpdate', rollingUpdate: { maxSurge: '25%', maxUnavailable: '25%', ...strategyOptions } };
   return {
     apiVersion: 'apps/v1',
     kind: 'Deployment',
@@ -38,31 +38,31 @@ function makeReplicaSet(name: string, replicas: number, available = replicas): R
   };
 }
 
-const plan = (steps: { set: ReplicaSet; replicas: number }[]) =>
+const sizesByName = (steps: { set: ReplicaSet; replicas: number }[]) =>
   Object.fromEntries(steps.map((step) => [step.set.metadata.name, step.replicas]));
 
 t.test(
   'a rolling update first scales up by maxSurge, and scales down only as far as availability allows',
   async (t) => {
     const testDeployment = makeDeployment(4, { maxSurge: 1, maxUnavailable: 1 });
-    t.strictSame(plan(planRollout(testDeployment, makeReplicaSet('new', 0), [makeReplicaSet('o', 4)], true)), { new: 1 });
-    t.strictSame(plan(planRollout(testDeployment, makeReplicaSet('new', 1, 0), [makeReplicaSet('o', 4)], true)), { o: 3 });
-    t.strictSame(plan(planRollout(testDeployment, makeReplicaSet('new', 2, 2), [makeReplicaSet('o', 3)], true)), { o: 1 });
-    t.strictSame(plan(planRollout(testDeployment, makeReplicaSet('new', 4, 4), [makeReplicaSet('o', 1)], true)), { o: 0 });
+    t.strictSame(sizesByName(planRollout(testDeployment, makeReplicaSet('new', 0), [makeReplicaSet('o', 4)], true)), { new: 1 });
+    t.strictSame(sizesByName(planRollout(testDeployment, makeReplicaSet('new', 1, 0), [makeReplicaSet('o', 4)], true)), { o: 3 });
+    t.strictSame(sizesByName(planRollout(testDeployment, makeReplicaSet('new', 2, 2), [makeReplicaSet('o', 3)], true)), { o: 1 });
+    t.strictSame(sizesByName(planRollout(testDeployment, makeReplicaSet('new', 4, 4), [makeReplicaSet('o', 1)], true)), { o: 0 });
   },
 );
 
 t.test('unavailable pods of an old set are removed first, without reducing availability', async (t) => {
   const testDeployment = makeDeployment(3, { maxSurge: 1, maxUnavailable: 0 });
-  t.strictSame(plan(planRollout(testDeployment, makeReplicaSet('new', 1, 0), [makeReplicaSet('o', 3, 1)], true)), {});
-  t.strictSame(plan(planRollout(testDeployment, makeReplicaSet('new', 2, 2), [makeReplicaSet('o', 2, 0)], true)), { o: 1 });
+  t.strictSame(sizesByName(planRollout(testDeployment, makeReplicaSet('new', 1, 0), [makeReplicaSet('o', 3, 1)], true)), {});
+  t.strictSame(sizesByName(planRollout(testDeployment, makeReplicaSet('new', 2, 2), [makeReplicaSet('o', 2, 0)], true)), { o: 1 });
 });
 
 t.test('Recreate waits for the last old pod', async (t) => {
   const testDeployment = makeDeployment(3, 'Recreate');
-  t.strictSame(plan(planRollout(testDeployment, makeReplicaSet('new', 0), [makeReplicaSet('o', 3)], true)), { o: 0 });
-  t.strictSame(plan(planRollout(testDeployment, makeReplicaSet('new', 0), [makeReplicaSet('o', 0)], true)), {});
-  t.strictSame(plan(planRollout(testDeployment, makeReplicaSet('new', 0), [makeReplicaSet('o', 0)], false)), { new: 3 });
+  t.strictSame(sizesByName(planRollout(testDeployment, makeReplicaSet('new', 0), [makeReplicaSet('o', 3)], true)), { o: 0 });
+  t.strictSame(sizesByName(planRollout(testDeployment, makeReplicaSet('new', 0), [makeReplicaSet('o', 0)], true)), {});
+  t.strictSame(sizesByName(planRollout(testDeployment, makeReplicaSet('new', 0), [makeReplicaSet('o', 0)], false)), { new: 3 });
 });
 
 t.test('replicas that change during a rollout are distributed over the sets', async (t) => {
@@ -72,12 +72,12 @@ t.test('replicas that change during a rollout are distributed over the sets', as
     steps.reduce((sum, step) => sum + step.replicas, 0),
     10,
   );
-  t.strictSame(plan(scaleProportionally(testDeployment, [makeReplicaSet('o', 3)], undefined)), { o: 10 });
+  t.strictSame(sizesByName(scaleProportionally(testDeployment, [makeReplicaSet('o', 3)], undefined)), { o: 10 });
 });
 
 t.test('the status has the fields that kubectl rollout status reads', async (t) => {
   const nowMs = Date.UTC(2026, 0, 1);
-  const completeStatus = rolloutStatus(makeDeployment(2), { currentSet: makeReplicaSet('new', 2), oldSets: [] }, nowMs);
+  const completeStatus = computeRolloutStatus(makeDeployment(2), { currentSet: makeReplicaSet('new', 2), oldSets: [] }, nowMs);
   t.match(completeStatus, { replicas: 2, updatedReplicas: 2, availableReplicas: 2, observedGeneration: 1 });
   t.match(completeStatus.conditions, [
     { type: 'Available', status: 'True' },
@@ -98,7 +98,7 @@ t.test('the status has the fields that kubectl rollout status reads', async (t) 
       ],
     },
   };
-  const timedOutStatus = rolloutStatus(stuck, { currentSet: makeReplicaSet('new', 2, 0), oldSets: [] }, nowMs);
+  const timedOutStatus = computeRolloutStatus(stuck, { currentSet: makeReplicaSet('new', 2, 0), oldSets: [] }, nowMs);
   t.match(timedOutStatus.conditions, [
     { type: 'Available', status: 'False' },
     { type: 'Progressing', status: 'False', reason: 'ProgressDeadlineExceeded' },
@@ -123,7 +123,7 @@ t.test('a scale-down deletes unscheduled pods first, then unready pods, then the
     makePod('unscheduled', { status: { phase: 'Pending' } }),
   ];
   t.strictSame(
-    sortForDeletion(pods).map((remaining) => remaining.metadata.name),
+    sortForDeletion(pods).map((sortedPod) => sortedPod.metadata.name),
     ['unscheduled', 'unready', 'young', 'old'],
   );
 });

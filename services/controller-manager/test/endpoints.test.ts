@@ -260,12 +260,12 @@ const slice = (name: string, endpoints: Endpoint[]): EndpointSlice => ({
   endpoints,
   ports: [],
 });
-const range = (from: number, to: number) =>
+const endpointRange = (from: number, to: number) =>
   Array.from({ length: to - from }, (_, index) => makeEndpoint(String(from + index)));
 t.test('as few slices as possible are written', async (t) => {
-  const sliceA = slice('a', range(0, 3));
-  const sliceB = slice('b', range(3, 5));
-  const plan = (desiredEndpoints: Endpoint[]) => {
+  const sliceA = slice('a', endpointRange(0, 3));
+  const sliceB = slice('b', endpointRange(3, 5));
+  const summarizePlan = (desiredEndpoints: Endpoint[]) => {
     const { create, update, remove } = planSlices(
       [sliceA, sliceB],
       [{ addressType: 'IPv4', ports: [], endpoints: desiredEndpoints }],
@@ -278,29 +278,29 @@ t.test('as few slices as possible are written', async (t) => {
       remove: remove.map(({ metadata }) => metadata.name),
     };
   };
-  t.strictSame(plan(range(0, 5)), { create: [], update: [], remove: [] }, 'nothing changed');
+  t.strictSame(summarizePlan(endpointRange(0, 5)), { create: [], update: [], remove: [] }, 'nothing changed');
   t.strictSame(
-    plan(range(0, 6)),
+    summarizePlan(endpointRange(0, 6)),
     { create: [], update: [['b', 3]], remove: [] },
     'a new endpoint goes to the slice with room',
   );
   t.strictSame(
-    plan(range(1, 5)),
+    summarizePlan(endpointRange(1, 5)),
     { create: [], update: [['a', 2]], remove: [] },
     'a removal moves no other endpoint',
   );
   t.strictSame(
-    plan(range(1, 6)),
+    summarizePlan(endpointRange(1, 6)),
     { create: [], update: [['a', 3]], remove: [] },
     'a new endpoint joins a slice that is written anyway',
   );
   t.strictSame(
-    plan(range(0, 9)),
+    summarizePlan(endpointRange(0, 9)),
     { create: [3, 1], update: [], remove: [] },
     'new slices are created if the additions do not fit into an existing slice',
   );
-  t.strictSame(plan(range(0, 3)), { create: [], update: [], remove: ['b'] }, 'an empty slice is removed');
-  t.strictSame(plan([]), { create: [], update: [['a', 0]], remove: ['b'] }, 'one empty slice stays');
+  t.strictSame(summarizePlan(endpointRange(0, 3)), { create: [], update: [], remove: ['b'] }, 'an empty slice is removed');
+  t.strictSame(summarizePlan([]), { create: [], update: [['a', 0]], remove: ['b'] }, 'one empty slice stays');
 });
 
 t.test('Endpoints omit pods without the named port, and an ExternalName Service has none', async (t) => {

@@ -28,7 +28,7 @@ export interface ClusterSetup extends Versioned {
   /** The address ranges of Services. Default: one IPv4 range. */
   readonly serviceCidr?: string;
   /** Called for each controller request. If it returns a message, the request fails with 403. */
-  readonly refuse?: (request: ApiRequest) => string | undefined;
+  readonly rejectRequest?: (request: ApiRequest) => string | undefined;
   /**
    * Mocks an API such as metrics.k8s.io. Returns the response body, or undefined to pass the request to the
    * apiserver.
@@ -77,7 +77,7 @@ export class TestCluster extends SimulatedCluster {
     return cluster;
   }
 
-  #runControllers({ controllers: controllerNames, refuse, mockResponse }: ClusterSetup): void {
+  #runControllers({ controllers: controllerNames, rejectRequest, mockResponse }: ClusterSetup): void {
     const enabledControllers = every.filter(({ name }) => controllerNames.includes(name));
     const unknownNames = controllerNames.filter((name) => !enabledControllers.some((controller) => controller.name === name));
     if (unknownNames.length > 0) throw new Error(`no such controllers: ${unknownNames.join(', ')}`);
@@ -85,7 +85,7 @@ export class TestCluster extends SimulatedCluster {
     const log = this.errorRecordingLogger('controller-manager');
     const transport = this.transportOf(controllerManagerUser);
     const client = new Client(
-      withInterceptors(transport, refuse ?? (() => undefined), mockResponse ?? (() => undefined)),
+      withInterceptors(transport, rejectRequest ?? (() => undefined), mockResponse ?? (() => undefined)),
     );
     const events = new EventRecorder({ world, log, client, component: 'kube-controller-manager' });
     this.#controllersStopped = runControllers(enabledControllers, { world, log, client, events, options }, this.#stopping.signal);
@@ -124,8 +124,8 @@ export class TestCluster extends SimulatedCluster {
 
 function withInterceptors(
   transport: ApiTransport,
-  refuse: (request: ApiRequest) => string | undefined,
-  respond: (request: ApiRequest) => unknown,
+  rejectRequest: (request: ApiRequest) => string | undefined,
+  mockResponse: (request: ApiRequest) => unknown,
 ): ApiTransport {
   const reply = (code: number, body: unknown) =>
     Promise.resolve({ code, headers: {}, body: new TextEncoder().encode(JSON.stringify(body)) });
@@ -133,9 +133,9 @@ function withInterceptors(
   return {
     ...transport,
     request: (request) => {
-      const message = refuse(request);
+      const message = rejectRequest(request);
       if (message !== undefined) return reply(403, { ...status, message, code: 403 });
-      const mockBody = respond(request);
+      const mockBody = mockResponse(request);
       return mockBody === undefined ? transport.request(request) : reply(200, mockBody);
     },
   };
@@ -194,8 +194,8 @@ class FakeKubelet {
   #chooseNode(pod: Pod): string | undefined {
     const terms =
       pod.spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms;
-    const pinned = terms?.[0]?.matchFields?.[0]?.values?.[0];
-    if (pinned !== undefined) return pinned;
+    const pinnedNode = terms?.[0]?.matchFields?.[0]?.values?.[0];
+    if (pinnedNode !== undefined) return pinnedNode;
     const countPodsOn = (name: string) => this.#pods.list().filter(({ spec }) => spec?.nodeName === name).length;
     const nodeNames = this.#nodes.list().map(({ metadata }) => metadata.name);
     return nodeNames.sort((a, b) => countPodsOn(a) - countPodsOn(b) || (a < b ? -1 : 1))[0];

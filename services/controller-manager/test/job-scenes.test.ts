@@ -56,17 +56,17 @@ const exitedStatus = (exitCode: number, seconds = 0) => ({
 t.test('a Job fails or succeeds exactly when a limit or success criterion is reached', async (t) => {
   const makeOnFailureJob = (backoffLimit: number) =>
     makeJob({ backoffLimit, template: { spec: { containers: [], restartPolicy: 'OnFailure' } } });
-  const restarted = (phase: string) => withContainers(phase, { restartCount: 1 });
+  const makeRestartedPod = (phase: string) => withContainers(phase, { restartCount: 1 });
   const needsTwoIndexes = { successPolicy: { rules: [{ succeededIndexes: '0,2' }] }, ...indexedSpec };
   // Each case has a Job, its pods, and the expected reason. Without a reason, the Job keeps running. Every
   // Job started 10 s ago.
   const cases: [Job, Pod[], reason?: string][] = [
     [makeJob({}, { failed: 6 }), []],
     [makeJob({}, { failed: 6 }), [makePod('Failed')], 'BackoffLimitExceeded'],
-    [makeOnFailureJob(2), [restarted('Running'), restarted('Failed')]],
-    [makeOnFailureJob(2), [restarted('Running'), restarted('Pending')], 'BackoffLimitExceeded'],
+    [makeOnFailureJob(2), [makeRestartedPod('Running'), makeRestartedPod('Failed')]],
+    [makeOnFailureJob(2), [makeRestartedPod('Running'), makeRestartedPod('Pending')], 'BackoffLimitExceeded'],
     [makeOnFailureJob(0), [makePod('Running')]],
-    [makeJob({ backoffLimit: 1 }), [restarted('Running')]],
+    [makeJob({ backoffLimit: 1 }), [makeRestartedPod('Running')]],
     [makeJob({ activeDeadlineSeconds: 11 }), []],
     [makeJob({ activeDeadlineSeconds: 10 }), [], 'DeadlineExceeded'],
     [makeJob({ activeDeadlineSeconds: 10, suspend: true }), []],
@@ -113,17 +113,17 @@ t.test('the first matching rule of a podFailurePolicy applies, and exit code 0 m
 
 t.test('a terminating pod counts as failed, unless the Job awaits its exit or succeeded', async (t) => {
   const pods = [makePod('Running', 'going', deletionMetadata), makePod('Running', 'busy'), makePod('Failed', 'failed')];
-  for (const [spec, endingCondition, expectedFailedUids, released] of [
+  for (const [spec, endingCondition, expectedFailedUids, expectedReleases] of [
     [{}, undefined, 'going,failed', 2],
     [{ podReplacementPolicy: 'Failed' }, undefined, 'failed', 1],
     [policyForUnreadyPods('Count'), undefined, 'failed', 1],
     [{}, 'SuccessCriteriaMet', 'failed', 3],
     [{}, 'FailureTarget', 'going,busy,failed', 3],
   ] as const) {
-    const { status, release } = countPods(makeJob(spec), pods, endingCondition);
-    t.strictSame([status.uncountedTerminatedPods?.failed?.join(), release.length], [expectedFailedUids, released]);
+    const { status, podsToRelease } = countPods(makeJob(spec), pods, endingCondition);
+    t.strictSame([status.uncountedTerminatedPods?.failed?.join(), podsToRelease.length], [expectedFailedUids, expectedReleases]);
   }
-  t.equal(countPods({ ...makeJob(), ...baseObject('Job', 'work', deletionMetadata) }, pods).release.length, 3);
+  t.equal(countPods({ ...makeJob(), ...baseObject('Job', 'work', deletionMetadata) }, pods).podsToRelease.length, 3);
 });
 
 t.test(
@@ -157,7 +157,7 @@ t.test('each index has its own backoff, and a replacement pod inherits the failu
     makePod('Failed', 'y', withIndex(0)),
     makePod('Failed', 'z', withIndex(1)),
   ];
-  const plan = (action: string, seconds: number) => {
+  const summarizePlan = (action: string, seconds: number) => {
     const testJob = makeJob({ ...indexedSpec, completions: 2, backoffLimitPerIndex: 2, ...policyForUnreadyPods(action) });
     const times = { nowMs: sceneStartMs + seconds * 1000, backoffEndMs: Number.POSITIVE_INFINITY };
     const { podsToCreate, requeueAfterMs } = planPods(
@@ -171,10 +171,10 @@ t.test('each index has its own backoff, and a replacement pod inherits the failu
   // A number is the remaining backoff in milliseconds. A string describes a created pod: its index, counted
   // failures and ignored failures.
   t.strictSame(
-    [1, 10, 39, 40].map((seconds) => plan('Count', seconds)),
+    [1, 10, 39, 40].map((seconds) => summarizePlan('Count', seconds)),
     [9_000, ['1 1'], ['1 1'], ['0 2 1', '1 1']],
   );
-  t.strictSame([plan('Ignore', 40), plan('FailIndex', 40)], [['0 1 2', '1 0 1'], []]);
+  t.strictSame([summarizePlan('Ignore', 40), summarizePlan('FailIndex', 40)], [['0 1 2', '1 0 1'], []]);
 });
 
 t.test(
@@ -267,8 +267,8 @@ t.test('the pods of a job without indexes have neither an index nor a hostname',
 
 t.test("an index's failed pod keeps its finalizer until its successor exists", async (t) => {
   const [testJob, failedPod] = [makeJob({ backoffLimitPerIndex: 1, ...indexedSpec }), makePod('Failed', 'x', withIndex(0))];
-  t.strictSame(countPods(testJob, [failedPod]).release, []);
-  t.strictSame(countPods(testJob, [failedPod, makePod('Running', 'y', withIndex(0))]).release, [failedPod]);
+  t.strictSame(countPods(testJob, [failedPod]).podsToRelease, []);
+  t.strictSame(countPods(testJob, [failedPod, makePod('Running', 'y', withIndex(0))]).podsToRelease, [failedPod]);
 });
 
 t.test('a pod that appears after the deletion of its job loses its finalizer', async (t) => {

@@ -68,7 +68,7 @@ t.test('the Completed Event is sent once, even if the status write is retried', 
   const cluster = await TestCluster.start(t, {
     controllers: ['job'],
     podBehavior: () => exitsWith(),
-    refuse: ({ method, path, body }) => {
+    rejectRequest: ({ method, path, body }) => {
       const isCompletionWrite =
         method === 'PUT' && path.endsWith('/status') && /"Complete"/.test(new TextDecoder().decode(body));
       if (!isCompletionWrite || rejectedCount === 2) return undefined;
@@ -250,7 +250,7 @@ t.test('a crash between the two steps of counting pods loses none and counts non
   });
   const firstCount = countPods(makeJob(), [pod('a', 'Succeeded', true), pod('b', 'Failed', true)]);
   t.match(firstCount.status.uncountedTerminatedPods, { succeeded: ['a'], failed: ['b'] });
-  t.equal(firstCount.release.length, 2);
+  t.equal(firstCount.podsToRelease.length, 2);
   const repeatedCount = countPods({ ...makeJob(), status: firstCount.status }, [
     pod('a', 'Succeeded', true),
     pod('b', 'Failed', true),

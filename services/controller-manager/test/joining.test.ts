@@ -72,7 +72,7 @@ t.test("only kubelab's kubelets are monitored for process exits, not upstream ku
   const watchProcess = () => {
     throw new Error('watched');
   };
-  const limits = { silenceMs: 40_000, restartMs: 5_000 };
+  const limits = { silenceMs: 40_000, restartGraceMs: 5_000 };
   const heartbeats = new NodeHeartbeats({ world, watchProcess }, { limits, checkIntervalMs: 1_000 });
   const makeNode = (kubeletVersion: string): Node =>
     JSON.parse(

@@ -115,7 +115,7 @@ t.test('the CA is published as the only bundle of its signer', async (t) => {
 t.test('a migration rewrites old objects, and prunes storedVersions only if it succeeds', async (t) => {
   let rejectionMessage: string | undefined = 'locked';
   const { cluster, create } = await startCluster(t, ['storage-version-migrator'], {
-    refuse: ({ method }) => (method === 'PATCH' ? rejectionMessage : undefined),
+    rejectRequest: ({ method }) => (method === 'PATCH' ? rejectionMessage : undefined),
   });
   const schema = { openAPIV3Schema: { type: 'object' } };
   const versions = (stored: string) =>

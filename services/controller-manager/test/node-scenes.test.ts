@@ -79,7 +79,7 @@ t.test('at most one node is tainted NoExecute per ten seconds, and none if no no
 t.test('in a mostly unhealthy zone, evictions slow down, or stop if the zone is small', async (t) => {
   // The rate is reduced if at least three nodes and 55 % of a zone are unhealthy, but not if all are. A zone
   // of up to 50 nodes is small.
-  for (const [unhealthy, nodeCount, rate] of [
+  for (const [unhealthy, nodeCount, expectedRate] of [
     [2, 3, 0.1],
     [3, 4, 0],
     [10, 20, 0.1],
@@ -93,7 +93,7 @@ t.test('in a mostly unhealthy zone, evictions slow down, or stop if the zone is 
       ...makeNode('e'),
       ...baseObject('Node', 'e', { labels: { 'topology.kubernetes.io/zone': 'e' } }),
     };
-    t.equal(evictionsPerSecond('/', [nodeInOtherZone, ...nodes]), rate, `${unhealthy} of ${nodeCount}`);
+    t.equal(evictionsPerSecond('/', [nodeInOtherZone, ...nodes]), expectedRate, `${unhealthy} of ${nodeCount}`);
   }
 });
 
@@ -115,7 +115,7 @@ t.test('user-defined taints are preserved, and beta labels are synced with stabl
 });
 
 function setUpHeartbeats({ isPortClosed = true } = {}) {
-  const state = { nowMs: 1_000, exitCallbacksByPort: new Map<number, () => void>(), reported: new Set<string>() };
+  const state = { nowMs: 1_000, exitCallbacksByPort: new Map<number, () => void>(), exitedNodes: new Set<string>() };
   const world = {
     ...createSimulation({ seed: 1 }).world('a'),
     clock: { nowMs: () => 0, monotonicMs: () => state.nowMs },
@@ -134,7 +134,7 @@ function setUpHeartbeats({ isPortClosed = true } = {}) {
   const limits = resolveNodeTimeouts({ nodeMonitorGraceMs: 40_000, caPem: '', localVolumeDir: '' });
   const silence = new NodeHeartbeats(
     { world, watchProcess },
-    { limits, checkIntervalMs: 1_000, onKubeletExit: (name) => state.reported.add(name) },
+    { limits, checkIntervalMs: 1_000, onKubeletExit: (name) => state.exitedNodes.add(name) },
   );
   /** Returns why a node with this kubelet port is lost, or undefined. */
   const checkNode = (name: string, Port: number, type = 'InternalIP') =>
@@ -163,7 +163,7 @@ t.test('a node is lost 5 s after its kubelet exits, or 20 s if the kubelet never
   t.strictSame([checkNode('a', 1), checkNode('b', 2)], [undefined, undefined]);
   t.strictSame(resolveNodeTimeouts({ nodeMonitorGraceMs: 8_000, caPem: '', localVolumeDir: '' }), {
     silenceMs: 20_000,
-    restartMs: 8_000,
+    restartGraceMs: 8_000,
   });
 });
 
@@ -185,19 +185,19 @@ t.test('a heartbeat in flight when its kubelet exited does not delay failure det
 
 t.test('a kubelet is watched as long as one of its nodes has its address', async (t) => {
   const { state, silence, checkNode } = setUpHeartbeats();
-  const ports = () => [...state.exitCallbacksByPort.keys()];
+  const listWatchedPorts = () => [...state.exitCallbacksByPort.keys()];
   for (const [name, port] of Object.entries({ a: 1, b: 1, c: 2, d: 0, e: 65_536 })) checkNode(name, port);
   checkNode('f', 9, 'Hostname');
   for (const simulateExit of state.exitCallbacksByPort.values()) simulateExit();
-  t.strictSame([...state.reported], ['a', 'b']);
+  t.strictSame([...state.exitedNodes], ['a', 'b']);
   silence.forget('a');
   checkNode('b', 1);
-  t.strictSame(ports(), [1, 2]);
+  t.strictSame(listWatchedPorts(), [1, 2]);
   checkNode('b', 3);
-  t.strictSame(ports(), [2, 3]);
+  t.strictSame(listWatchedPorts(), [2, 3]);
   for (let port = 10; port < 300; port += 1) checkNode(`n${port}`, port);
-  t.equal(ports().length, 256);
+  t.equal(listWatchedPorts().length, 256);
   silence.stop();
   checkNode('a', 1);
-  t.strictSame(ports(), []);
+  t.strictSame(listWatchedPorts(), []);
 });

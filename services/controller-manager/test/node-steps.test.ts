@@ -14,15 +14,15 @@ t.test('the incident timeline explains a delayed eviction, unless the node is al
     destination: { write: () => undefined },
     keepsJournal: true,
   });
-  const recorder = new NodeIncidentRecorder(tracer, { restartMs: 5_000, silenceMs: 40_000 });
+  const recorder = new NodeIncidentRecorder(tracer, { restartGraceMs: 5_000, silenceMs: 40_000 });
   for (const node of ['a', 'b', 'c']) recorder.recordLoss(node, 'ended', {});
-  const podOn = (nodeName: string, tolerationSeconds: number): Pod => ({
+  const makePodOn = (nodeName: string, tolerationSeconds: number): Pod => ({
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name: 'web' },
     spec: { nodeName, containers: [], tolerations: [{ operator: 'Exists', tolerationSeconds }] },
   });
-  recorder.tainted('a', [podOn('a', 9), podOn('a', 5), podOn('b', 1)], 1_000, {});
+  recorder.tainted('a', [makePodOn('a', 9), makePodOn('a', 5), makePodOn('b', 1)], 1_000, {});
   t.match(
     journal.read('steps', 0, 2 ** 20)?.lines.at(-1),
     '"untilMs":6000',

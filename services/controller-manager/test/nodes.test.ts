@@ -87,12 +87,12 @@ t.test(
       status?.conditions?.find((condition) => condition.type === 'Ready'),
       { status: 'Unknown', reason: 'NodeStatusUnknown', message: 'Kubelet stopped posting node status.' },
     );
-    const patient = await cluster.get<Pod>(podKind, 'patient');
+    const toleratingPod = await cluster.get<Pod>(podKind, 'patient');
     t.match(
-      patient.status?.conditions?.find((condition) => condition.type === 'Ready'),
+      toleratingPod.status?.conditions?.find((condition) => condition.type === 'Ready'),
       { status: 'False' },
     );
-    t.equal(patient.metadata.deletionTimestamp, undefined);
+    t.equal(toleratingPod.metadata.deletionTimestamp, undefined);
     await cluster.advance(65_000);
     const remainingPods = (await cluster.listPods()).map(({ metadata }) => metadata.name);
     t.strictSame(remainingPods, ['stays']);
@@ -191,7 +191,7 @@ t.test('evicting a pod preserves a condition that another client writes concurre
     const cluster = await TestCluster.start(t, {
       controllers: [controller],
       // Another client writes a condition just before the controller writes DisruptionTarget.
-      refuse: ({ method, path }) => {
+      rejectRequest: ({ method, path }) => {
         if (method !== 'PATCH' || !path.endsWith('/pods/held/status') || otherWrites > 0) return undefined;
         otherWrites += 1;
         const target = { namespace: 'default', name: 'held', subresource: 'status' };

@@ -17,7 +17,7 @@ import { generateSigningKeyPem, readSigningKey, unverifiedClaims } from '@kubela
 import t from 'tap';
 import { TestCluster } from './harness.js';
 
-function quotaKind(): KindInfo {
+function getQuotaKind(): KindInfo {
   const kind = findKind({ group: '', version: 'v1', kind: 'ResourceQuota' });
   if (kind === undefined) throw new Error('the table of kinds has no ResourceQuota');
   return kind;
@@ -40,13 +40,13 @@ t.test('a new quota counts existing objects, and subtracts finished and deleted 
   await cluster.create(podKind, makePod('ends', '250m'));
   await cluster.create(podKind, makePod('goes', '1'));
   const hard = { pods: '3', 'requests.cpu': '2', configmaps: '10' };
-  await cluster.create<ResourceQuota>(quotaKind(), {
+  await cluster.create<ResourceQuota>(getQuotaKind(), {
     apiVersion: 'v1',
     kind: 'ResourceQuota',
     metadata: { name: 'team', namespace: 'default' },
     spec: { hard },
   });
-  const used = async () => (await cluster.get<ResourceQuota>(quotaKind(), 'team')).status?.used;
+  const used = async () => (await cluster.get<ResourceQuota>(getQuotaKind(), 'team')).status?.used;
   const hasUsage = (pods: string, cpu: string) => async () => {
     const usage = await used();
     return usage?.pods === pods && usage['requests.cpu'] === cpu;
@@ -70,38 +70,38 @@ t.test('stale quota usage is recalculated when the controller starts', async (t)
         kind: 'ResourceQuota',
         metadata: { name: 'team', namespace: 'default' },
       };
-      await initialCluster.create<ResourceQuota>(quotaKind(), { ...quota, spec: { hard } });
-      await initialCluster.patch(quotaKind(), 'team', { status: { hard, used: { pods: '3' } } }, 'status');
+      await initialCluster.create<ResourceQuota>(getQuotaKind(), { ...quota, spec: { hard } });
+      await initialCluster.patch(getQuotaKind(), 'team', { status: { hard, used: { pods: '3' } } }, 'status');
     },
   });
-  const used = async () => (await cluster.get<ResourceQuota>(quotaKind(), 'team')).status?.used?.pods;
+  const used = async () => (await cluster.get<ResourceQuota>(getQuotaKind(), 'team')).status?.used?.pods;
   await cluster.waitUntil('counted', async () => (await used()) === '0', 10_000);
   t.strictSame(cluster.errors, []);
 });
 
 t.test('an aggregated role has the rules of the roles that it selects, also after changes', async (t) => {
   const cluster = await TestCluster.start(t, { controllers: ['clusterrole-aggregation'] });
-  const rule = (resource: string): PolicyRule => ({
+  const makeRule = (resource: string): PolicyRule => ({
     apiGroups: ['x.io'],
     resources: [resource],
     verbs: ['get'],
   });
-  const role = (name: string, overrides: object): ClusterRole => ({
+  const makeRole = (name: string, overrides: object): ClusterRole => ({
     apiVersion: 'rbac.authorization.k8s.io/v1',
     kind: 'ClusterRole',
     ...overrides,
     metadata: { name, labels: { part: name } },
   });
   const selectorFor = (part: string) => ({ matchLabels: { part } });
-  await cluster.create(clusterRoleKind, role('cats', { rules: [rule('cats')] }));
+  await cluster.create(clusterRoleKind, makeRole('cats', { rules: [makeRule('cats')] }));
   const aggregationRule = { clusterRoleSelectors: [selectorFor('cats'), selectorFor('dogs')] };
-  await cluster.create(clusterRoleKind, role('pets', { aggregationRule, rules: [] }));
+  await cluster.create(clusterRoleKind, makeRole('pets', { aggregationRule, rules: [] }));
   const readAggregatedResources = async () =>
     (await cluster.get<ClusterRole>(clusterRoleKind, 'pets')).rules
       ?.flatMap(({ resources }) => resources)
       .join();
   await cluster.waitUntil('cats', async () => (await readAggregatedResources()) === 'cats', 10_000);
-  await cluster.create(clusterRoleKind, role('dogs', { rules: [rule('dogs')] }));
+  await cluster.create(clusterRoleKind, makeRole('dogs', { rules: [makeRule('dogs')] }));
   await cluster.waitUntil('dogs too', async () => (await readAggregatedResources()) === 'cats,dogs', 10_000);
   await cluster.delete(clusterRoleKind, 'cats');
   await cluster.waitUntil('dogs only', async () => (await readAggregatedResources()) === 'dogs', 10_000);
@@ -176,15 +176,15 @@ t.test('expired bootstrap tokens are deleted', async (t) => {
   await cluster.create(secretKind, token('aaaaaa', 60_000));
   await cluster.create(secretKind, token('bbbbbb', 3_000_000));
   await cluster.create(secretKind, token('cccccc', undefined));
-  const remainingTokens = async () =>
+  const listTokenLetters = async () =>
     (await cluster.list<Secret>(secretKind))
       .flatMap(({ type, metadata }) =>
         type === 'bootstrap.kubernetes.io/token' ? [metadata.name.slice(-1)] : [],
       )
       .join('');
   await cluster.advance(55_000);
-  t.equal(await remainingTokens(), 'abc');
+  t.equal(await listTokenLetters(), 'abc');
   await cluster.advance(10_000);
-  t.equal(await remainingTokens(), 'bc');
+  t.equal(await listTokenLetters(), 'bc');
   t.strictSame(cluster.errors, []);
 });

@@ -14,7 +14,7 @@ import {
   revisionLabels,
   ownedBy,
   podInState,
-  revisionsOf,
+  makeRevisions,
   Scene,
   workload,
 } from './scene.js';
@@ -31,7 +31,7 @@ for (const [kind, controller, availableField] of [
   });
   const owner = makeOwner();
   const createScene = (initialOwner = owner) =>
-    new Scene(controller, initialOwner, baseObject('Node', 'a'), ...revisionsOf(owner, 'new'));
+    new Scene(controller, initialOwner, baseObject('Node', 'a'), ...makeRevisions(owner, 'new'));
   const makePod = (name: string, node = 'a') =>
     podInState('Ready', name, { ...ownedBy(owner), ...revisionLabels('new') }, node);
 

@@ -73,12 +73,12 @@ t.test('a failed pod is replaced; pods of other owners are ignored', async (t) =
 t.test('failed pod creation sets ReplicaFailure, records an Event and backs off', async (t) => {
   let attempts = 0;
   let isQuotaFull = true;
-  const refuse = ({ method, path }: { method: string; path: string }) => {
+  const rejectRequest = ({ method, path }: { method: string; path: string }) => {
     if (method !== 'POST' || !path.endsWith('/pods')) return undefined;
     attempts += 1;
     return isQuotaFull ? `pods "web-${attempts}" is forbidden: exceeded quota` : undefined;
   };
-  const cluster = await TestCluster.start(t, { controllers: ['replicaset'], refuse });
+  const cluster = await TestCluster.start(t, { controllers: ['replicaset'], rejectRequest });
   await cluster.create(replicaSetKind, makeReplicaSet('web', 100));
   const readConditions = async () => (await cluster.get<ReplicaSet>(replicaSetKind, 'web')).status?.conditions;
   await cluster.waitUntil('the set has a condition', async () => (await readConditions()) !== undefined);
@@ -107,13 +107,13 @@ t.test('minReadySeconds: a ready pod is not available yet', async (t) => {
 
 t.test('a ReplicationController works like a ReplicaSet, with a simple selector', async (t) => {
   const cluster = await startCluster(t);
-  const rc: ReplicationController = {
+  const replicationController: ReplicationController = {
     apiVersion: 'v1',
     kind: 'ReplicationController',
     metadata: { name: 'old', namespace: 'default' },
     spec: { replicas: 2, selector: labels, template: template(labels) },
   };
-  await cluster.create(replicationControllerKind, rc);
+  await cluster.create(replicationControllerKind, replicationController);
   await cluster.waitUntil('2 ready', async () => {
     const { status } = await cluster.get<ReplicationController>(replicationControllerKind, 'old');
     return status?.readyReplicas === 2;

@@ -161,7 +161,7 @@ export const revisionLabels = (hash: string) => ({ labels: { 'controller-revisio
  * Builds one ControllerRevision per image, oldest first. The image also serves as the revision's name and
  * hash.
  */
-export function revisionsOf(owner: KubeObject, ...images: string[]): KubeObject[] {
+export function makeRevisions(owner: KubeObject, ...images: string[]): KubeObject[] {
   return images.map((image, index) => ({
     ...baseObject('ControllerRevision', image, ownedBy(owner)),
     revision: index + 1,

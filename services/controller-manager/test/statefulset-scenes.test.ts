@@ -4,12 +4,12 @@
 import { apiError, type StatefulSet } from '@kubelab/api';
 import t from 'tap';
 import { statefulSetController } from '../src/controllers/workloads/statefulset.js';
-import { deletionMetadata, baseObject, revisionLabels, ownedBy, podInState, revisionsOf, Scene, workload } from './scene.js';
+import { deletionMetadata, baseObject, revisionLabels, ownedBy, podInState, makeRevisions, Scene, workload } from './scene.js';
 
 type Spec = Partial<NonNullable<StatefulSet['spec']>>;
 const owner = baseObject('StatefulSet', 'web');
-const parallel = { podManagementPolicy: 'Parallel' };
-const rolling = (rollingUpdate: object) => ({ updateStrategy: { type: 'RollingUpdate', rollingUpdate } });
+const parallelPolicy = { podManagementPolicy: 'Parallel' };
+const rollingStrategy = (rollingUpdate: object) => ({ updateStrategy: { type: 'RollingUpdate', rollingUpdate } });
 
 /**
  * `podStates` has one word per ordinal. In `- Ready:old Running`, web-0 is missing, web-1 is ready at the old
@@ -25,7 +25,7 @@ function sceneOf(spec: Spec, podStates: string): Scene {
     return state === '-' ? [] : podInState(state, name, metadata);
   });
   const set = { ...owner, spec: { ...workload, ...spec }, status: { currentRevision: 'old' } };
-  return new Scene(statefulSetController, set, ...revisionsOf(set, 'unused', 'old', 'new'), ...pods);
+  return new Scene(statefulSetController, set, ...makeRevisions(set, 'unused', 'old', 'new'), ...pods);
 }
 
 const deletionCases: [string, Spec, pods: string, ordinals: number[]][] = [
@@ -34,13 +34,13 @@ const deletionCases: [string, Spec, pods: string, ordinals: number[]][] = [
   ['the last pod goes if it is the only unhealthy one', {}, 'Ready Ready Running', [2]],
   ['an unhealthy pod waits for an unhealthy predecessor', {}, 'Ready Running Running', []],
   ['a healthy surplus pod does not wait for another surplus pod', {}, 'Ready Running Ready', [2]],
-  ['Parallel scales down at once', parallel, 'Running Ready Running Terminating', [2, 1]],
+  ['Parallel scales down at once', parallelPolicy, 'Running Ready Running Terminating', [2, 1]],
   ['pods below the start ordinal are surplus', { ordinals: { start: 1 } }, 'Ready Ready', [0]],
-  ['an update waits for a terminating pod', { replicas: 2, ...parallel }, 'Ready:old Terminating:old', []],
-  ['an update waits for an updated pod', { replicas: 2, ...parallel }, 'Ready:old Running', []],
+  ['an update waits for a terminating pod', { replicas: 2, ...parallelPolicy }, 'Ready:old Terminating:old', []],
+  ['an update waits for an updated pod', { replicas: 2, ...parallelPolicy }, 'Ready:old Running', []],
   [
     'the partition counts from the start ordinal',
-    { replicas: 2, ordinals: { start: 1 }, ...rolling({ partition: 1 }) },
+    { replicas: 2, ordinals: { start: 1 }, ...rollingStrategy({ partition: 1 }) },
     '- Ready:old Ready',
     [],
   ],
@@ -55,8 +55,8 @@ for (const [title, spec, pods, ordinals] of deletionCases)
 
 t.test('a pod below the partition is recreated with the old template', async (t) => {
   for (const [spec, image] of [
-    [rolling({ partition: 1 }), 'old'],
-    [rolling({ partition: 0 }), 'new'],
+    [rollingStrategy({ partition: 1 }), 'old'],
+    [rollingStrategy({ partition: 0 }), 'new'],
     [{ updateStrategy: { type: 'OnDelete' } }, 'new'],
   ] as const) {
     const scene = sceneOf({ replicas: 2, ...spec }, '- Ready:old');

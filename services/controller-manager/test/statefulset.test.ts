@@ -234,7 +234,7 @@ t.test('a PVC deleted before its pod is scheduled is recreated; a refused PVC is
   const cluster = await TestCluster.start(t, {
     controllers: ['statefulset', 'persistentvolumeclaim-protection'],
     nodes: [],
-    refuse: ({ method, path }) =>
+    rejectRequest: ({ method, path }) =>
       isQuotaFull && method === 'POST' && path.endsWith('/persistentvolumeclaims')
         ? 'exceeded quota'
         : undefined,

@@ -52,7 +52,7 @@ const startCluster = (t: Parameters<typeof TestCluster.start>[0]) =>
   });
 const getClaim = (cluster: TestCluster, name = 'c') =>
   cluster.get<PersistentVolumeClaim>(persistentVolumeClaimKind, name);
-const phase = async (cluster: TestCluster, name = 'c') => (await getClaim(cluster, name)).status?.phase;
+const getClaimPhase = async (cluster: TestCluster, name = 'c') => (await getClaim(cluster, name)).status?.phase;
 const volumePhase = async (cluster: TestCluster, name: string) =>
   (await cluster.find<PersistentVolume>(persistentVolumeKind, name))?.status?.phase;
 
@@ -66,7 +66,7 @@ t.test('a PVC binds to the smallest volume that is large enough', async (t) => {
     await cluster.create(persistentVolumeKind, volume(name, size));
   await cluster.waitUntil('available', async () => (await volumePhase(cluster, 'fit')) === 'Available');
   await cluster.create(persistentVolumeClaimKind, makeClaim('c', '2Gi'));
-  await cluster.waitUntil('bound', async () => (await phase(cluster)) === 'Bound');
+  await cluster.waitUntil('bound', async () => (await getClaimPhase(cluster)) === 'Bound');
   t.match(await getClaim(cluster), {
     metadata: { annotations: { 'pv.kubernetes.io/bind-completed': 'yes' } },
     spec: { volumeName: 'fit' },
@@ -83,12 +83,12 @@ t.test('a released PV is not rebound under Retain, and fails under Delete withou
     volume('kept', '1Gi', { persistentVolumeReclaimPolicy: 'Retain' }),
   );
   await cluster.create(persistentVolumeClaimKind, makeClaim('c', '1Gi'));
-  await cluster.waitUntil('bound', async () => (await phase(cluster)) === 'Bound');
+  await cluster.waitUntil('bound', async () => (await getClaimPhase(cluster)) === 'Bound');
   await cluster.delete(persistentVolumeClaimKind, 'c');
   await cluster.waitUntil('released', async () => (await volumePhase(cluster, 'kept')) === 'Released');
   await cluster.create(persistentVolumeClaimKind, makeClaim('c', '1Gi'));
   await cluster.advance(20_000);
-  t.equal(await phase(cluster), 'Pending', 'a new claim with the same name does not get the volume');
+  t.equal(await getClaimPhase(cluster), 'Pending', 'a new claim with the same name does not get the volume');
   t.match(await cluster.events('FailedBinding'), [
     'FailedBinding: no persistent volumes available for this claim and no storage class is set',
   ]);
@@ -96,7 +96,7 @@ t.test('a released PV is not rebound under Retain, and fails under Delete withou
     persistentVolumeKind,
     volume('plain', '1Gi', { persistentVolumeReclaimPolicy: 'Delete' }),
   );
-  await cluster.waitUntil('the claim is bound', async () => (await phase(cluster)) === 'Bound');
+  await cluster.waitUntil('the claim is bound', async () => (await getClaimPhase(cluster)) === 'Bound');
   await cluster.delete(persistentVolumeClaimKind, 'c');
   await cluster.waitUntil('failed', async () => (await volumePhase(cluster, 'plain')) === 'Failed');
 });
@@ -105,10 +105,10 @@ t.test('the local provisioner creates a volume on a node, and deletes it with it
   const cluster = await startCluster(t);
   await cluster.create(storageClassKind, storageClass('local'));
   await cluster.create(persistentVolumeClaimKind, makeClaim('c', '1Gi', { storageClassName: 'local' }));
-  await cluster.waitUntil('bound', async () => (await phase(cluster)) === 'Bound');
-  const [provisioned] = await cluster.list<PersistentVolume>(persistentVolumeKind);
+  await cluster.waitUntil('bound', async () => (await getClaimPhase(cluster)) === 'Bound');
+  const [provisionedVolume] = await cluster.list<PersistentVolume>(persistentVolumeKind);
   const { metadata } = await getClaim(cluster);
-  t.match(provisioned, {
+  t.match(provisionedVolume, {
     metadata: {
       name: `pvc-${metadata.uid}`,
       annotations: {
@@ -122,7 +122,7 @@ t.test('the local provisioner creates a volume on a node, and deletes it with it
       storageClassName: 'local',
     },
   });
-  t.match(provisioned?.spec?.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions, [
+  t.match(provisionedVolume?.spec?.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions, [
     { key: 'kubernetes.io/hostname', values: [/node-/] },
   ]);
   t.match(await cluster.events('ProvisioningSucceeded'), [
@@ -138,16 +138,16 @@ t.test('WaitForFirstConsumer waits for the scheduler to choose the node', async 
   await cluster.create(storageClassKind, storageClass('late', { volumeBindingMode: 'WaitForFirstConsumer' }));
   await cluster.create(persistentVolumeClaimKind, makeClaim('c', '1Gi', { storageClassName: 'late' }));
   await cluster.advance(20_000);
-  t.equal(await phase(cluster), 'Pending');
+  t.equal(await getClaimPhase(cluster), 'Pending');
   t.match(await cluster.events('WaitForFirstConsumer'), [
     /waiting for first consumer to be created before binding/,
   ]);
   await cluster.patch(persistentVolumeClaimKind, 'c', {
     metadata: { annotations: { 'volume.kubernetes.io/selected-node': 'node-2' } },
   });
-  await cluster.waitUntil('bound', async () => (await phase(cluster)) === 'Bound');
-  const [provisioned] = await cluster.list<PersistentVolume>(persistentVolumeKind);
-  t.match(provisioned?.spec?.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions, [
+  await cluster.waitUntil('bound', async () => (await getClaimPhase(cluster)) === 'Bound');
+  const [provisionedVolume] = await cluster.list<PersistentVolume>(persistentVolumeKind);
+  t.match(provisionedVolume?.spec?.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions, [
     { values: ['node-2'] },
   ]);
 });
@@ -166,7 +166,7 @@ t.test(
       metadata: { name: 'late', annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },
     });
     await cluster.waitUntil('classed', async () => (await getClaim(cluster)).spec?.storageClassName === 'late');
-    t.equal(await phase(cluster), 'Pending');
+    t.equal(await getClaimPhase(cluster), 'Pending');
   },
 );
 
@@ -184,7 +184,7 @@ t.test(
       ...storageClass('standard'),
       metadata: { name: 'standard', annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },
     });
-    await cluster.waitUntil('bound', async () => (await phase(cluster)) === 'Bound', 60_000);
+    await cluster.waitUntil('bound', async () => (await getClaimPhase(cluster)) === 'Bound', 60_000);
     t.equal((await getClaim(cluster)).spec?.storageClassName, 'standard');
     await cluster.create(storageClassKind, storageClass('cloud', { provisioner: 'example.com/disk' }));
     await cluster.create(persistentVolumeClaimKind, makeClaim('d', '1Gi', { storageClassName: 'cloud' }));
@@ -209,7 +209,7 @@ t.test('a PVC is not deleted before the pod that uses it', async (t) => {
     },
   };
   await cluster.create(podKind, pod);
-  await cluster.waitUntil('bound', async () => (await phase(cluster)) === 'Bound');
+  await cluster.waitUntil('bound', async () => (await getClaimPhase(cluster)) === 'Bound');
   await cluster.waitUntil('it runs', async () => (await cluster.listPods())[0]?.status?.phase === 'Running');
   t.strictSame((await getClaim(cluster)).metadata.finalizers, ['kubernetes.io/pvc-protection']);
   await cluster.delete(persistentVolumeClaimKind, 'c');

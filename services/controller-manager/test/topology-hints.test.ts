@@ -111,17 +111,17 @@ t.test('slices have hints, and lose them when a zone disappears', async (t) => {
       metadata: { name, namespace: 'default', labels },
       spec: { nodeName: 'node-a', containers: [{ name: 'main', image: 'node:1' }] },
     });
-  const readyEndpoints = async () =>
+  const listReadyEndpoints = async () =>
     (await cluster.list<EndpointSlice>(endpointSliceKind))
       .filter(({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === 'web')
       .flatMap((slice) => slice.endpoints ?? [])
       .filter(({ conditions }) => conditions?.ready);
-  await cluster.waitUntil('both pods are ready', async () => (await readyEndpoints()).length === 2);
+  await cluster.waitUntil('both pods are ready', async () => (await listReadyEndpoints()).length === 2);
   await cluster.advance(1_000);
-  t.strictSame(zoneHints(await readyEndpoints()).sort(), ['a>a', 'a>b'], 'each zone gets one endpoint');
+  t.strictSame(zoneHints(await listReadyEndpoints()).sort(), ['a>a', 'a>b'], 'each zone gets one endpoint');
 
   await cluster.delete(nodeKind, 'node-b');
   await cluster.advance(1_000);
-  t.strictSame(zoneHints(await readyEndpoints()), ['a>', 'a>'], 'a single zone needs no hints');
+  t.strictSame(zoneHints(await listReadyEndpoints()), ['a>', 'a>'], 'a single zone needs no hints');
   t.strictSame(cluster.errors, []);
 });

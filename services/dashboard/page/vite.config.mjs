@@ -3,15 +3,15 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vite';
 
-const page = dirname(fileURLToPath(import.meta.url));
+const pageDir = dirname(fileURLToPath(import.meta.url));
 
 export default defineConfig({
-  root: page,
+  root: pageDir,
   base: './',
   logLevel: 'warn',
   // Fonts are separate files, because the page's content security policy forbids data: URLs for them.
   build: {
-    outDir: join(page, '../dist/site'),
+    outDir: join(pageDir, '../dist/site'),
     emptyOutDir: true,
     assetsInlineLimit: 0,
     target: 'es2022',

@@ -7,7 +7,7 @@ import {
   noBytes,
   onChange,
   type PartialResult,
-  PerEntry,
+  ResourceMap,
   queryComponent,
   queryComponents,
   type WireClient,
@@ -90,7 +90,7 @@ export function createComponentClients(
   const notifyListeners = (name: string, change: ConnectionChange) => {
     for (const listener of listeners) listener(name, change);
   };
-  const peers = new PerEntry(components, (name, address) => {
+  const peers = new ResourceMap(components, (name, address) => {
     const createHook = (change: ConnectionChange) => () => {
       if (peers.get(name)?.client === client) notifyListeners(name, change);
     };
@@ -206,6 +206,6 @@ export function allowedCallTypes(method: string): { readonly unary: boolean; rea
  * Whether a wire method has no side effects, so that calling it cannot alter a deterministic simulation: it
  * sends no message, uses no randomness and changes no state.
  */
-export function readsOnly(method: string): boolean {
+export function isReadOnlyMethod(method: string): boolean {
   return /\.(list|status|follow|read|get)$|^debug\.(spans|raft|decisions|whatIf)$/.test(method);
 }

@@ -1,6 +1,6 @@
-export { type ComponentClients, createComponentClients, readsOnly } from './calls.js';
+export { type ComponentClients, createComponentClients, isReadOnlyMethod } from './calls.js';
 export { createLiveData, type LiveData } from './live/live.js';
 export { relay } from './live/relay.js';
 export type { SocketHandler } from './live/socket.adapter.js';
-export { failureResponse, parseCall, respond } from './respond.js';
+export { failureResponse, parseCall, handleDashboardRequest } from './respond.js';
 export { type DashboardConfig, type RunningDashboard, startDashboard } from './start.js';

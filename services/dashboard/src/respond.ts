@@ -2,7 +2,7 @@ import { operatorsGroup } from '@kubelab/component';
 import type { Store } from '@kubelab/store';
 import { WireError } from '@kubelab/wire';
 import type { Identity, World } from '@kubelab/world';
-import { type ComponentClients, readsOnly } from './calls.js';
+import { type ComponentClients, isReadOnlyMethod } from './calls.js';
 import { handleHistory, listTraces } from './history/history-service.js';
 import type { LiveData } from './live/live.js';
 import { collectTrace } from './live/trace.js';
@@ -28,7 +28,7 @@ interface Dependencies {
  * Routes a request to the dashboard's API by its path below /dashboard/. Returns undefined for an unknown
  * path.
  */
-export async function respond(
+export async function handleDashboardRequest(
   dependencies: Dependencies,
   path: string,
   body: unknown,
@@ -45,13 +45,13 @@ export async function respond(
   if (path.startsWith('past/') && dependencies.isTestCluster === true) throw noHistoryError();
   if (path.startsWith('past/'))
     return dependencies.calls.queryHistory(path.slice('past/'.length), body, user);
-  const query = (method: string, request: object) => dependencies.calls.queryHistory(method, request, user);
+  const queryHistory = (method: string, request: object) => dependencies.calls.queryHistory(method, request, user);
   if (path.startsWith('last-known/')) {
     if (dependencies.isTestCluster === true) throw noHistoryError();
     // Import lazily: this module loads the table columns of every kind, and is needed only during an API
     // outage.
     const { handleLastKnown } = await import('./history/last-known.js');
-    return handleLastKnown(query, path.slice('last-known/'.length), body);
+    return handleLastKnown(queryHistory, path.slice('last-known/'.length), body);
   }
   if (!isOperator(user))
     throw new WireError(
@@ -60,19 +60,19 @@ export async function respond(
     );
   if (path === 'components') return { components: await dependencies.live.freshStates() };
   if (path === 'message') return dependencies.live.openMessage(body);
-  if (path === 'traces') return listTraces({ query });
+  if (path === 'traces') return listTraces({ query: queryHistory });
   if (path.startsWith('traces/')) return collectTrace(dependencies.calls, path.slice('traces/'.length), user);
   if (path.startsWith('history/')) {
     if (dependencies.store === undefined) throw noHistoryError();
     return handleHistory(
-      { world: dependencies.world, store: dependencies.store, query },
+      { world: dependencies.world, store: dependencies.store, query: queryHistory },
       path.slice('history/'.length),
       body,
     );
   }
   if (path !== 'call') return undefined;
   const { component, method, head } = parseCall(body);
-  const send = readsOnly(method) ? dependencies.calls.read : dependencies.calls.call;
+  const send = isReadOnlyMethod(method) ? dependencies.calls.read : dependencies.calls.call;
   return { answer: await send(component, method, head) };
 }
 

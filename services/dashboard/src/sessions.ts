@@ -13,7 +13,7 @@ export interface Sessions {
   /** Returns whether the token is still valid. */
   isTokenValid(token: string): boolean;
   /** Returns the token's identity and invalidates the token. */
-  redeem(token: string): Identity | undefined;
+  redeemToken(token: string): Identity | undefined;
   /** Creates the signed session of a client, which contains the identity and an expiry time. */
   seal(identity: Identity): string;
   /** Returns the session's identity, or undefined if the session is forged, expired or revoked. */
@@ -35,7 +35,7 @@ export function createSessions(
   // Browsers sent those cookies to every port of the host, so their sessions must stay invalid.
   const signingKey = createHmac('sha256', secret).update('kubelab dashboard session, kept by its origin').digest();
   const tokens = new Map<string, { readonly identity: Identity; readonly untilMs: number }>();
-  const revoked = new Set<string>();
+  const revokedSignatures = new Set<string>();
   const signature = (encodedPayload: string) => createHmac('sha256', signingKey).update(encodedPayload).digest('base64url');
   return {
     mintToken: (identity) => {
@@ -48,7 +48,7 @@ export function createSessions(
       return token;
     },
     isTokenValid: (token) => (tokens.get(token)?.untilMs ?? 0) > world.clock.nowMs(),
-    redeem: (token) => {
+    redeemToken: (token) => {
       const tokenEntry = tokens.get(token);
       tokens.delete(token);
       return tokenEntry !== undefined && tokenEntry.untilMs > world.clock.nowMs() ? tokenEntry.identity : undefined;
@@ -61,15 +61,15 @@ export function createSessions(
     verifySession: (sealed) => {
       const [encodedPayload = '', signed = ''] = sealed.split('.', 2);
       const [givenBytes, expectedBytes] = [Buffer.from(signed), Buffer.from(signature(encodedPayload))];
-      if (givenBytes.length !== expectedBytes.length || !timingSafeEqual(givenBytes, expectedBytes) || revoked.has(signed))
+      if (givenBytes.length !== expectedBytes.length || !timingSafeEqual(givenBytes, expectedBytes) || revokedSignatures.has(signed))
         return undefined;
       const payload: unknown = JSON.parse(Buffer.from(encodedPayload, 'base64url').toString());
       return parseUnexpiredIdentity(payload, world.clock.nowMs());
     },
     revoke: (sealed) => {
-      const oldest = revoked.values().next();
-      if (revoked.size >= revokedMax && oldest.done !== true) revoked.delete(oldest.value);
-      revoked.add(sealed.split('.', 2)[1] ?? '');
+      const oldest = revokedSignatures.values().next();
+      if (revokedSignatures.size >= revokedMax && oldest.done !== true) revokedSignatures.delete(oldest.value);
+      revokedSignatures.add(sealed.split('.', 2)[1] ?? '');
     },
   };
 }

@@ -9,7 +9,7 @@ import { loadAssets } from './http/assets.js';
 import { serveWeb } from './http/web-server.adapter.js';
 import { createLiveData } from './live/live.js';
 import { serveSocket } from './live/socket.adapter.js';
-import { isOperator, respond } from './respond.js';
+import { isOperator, handleDashboardRequest } from './respond.js';
 import { createSessions, sessionTtlMs } from './sessions.js';
 
 export interface DashboardConfig extends ComponentConfig {
@@ -50,7 +50,7 @@ export async function startDashboard(world: World, config: DashboardConfig): Pro
       : connectStore(context, { addresses: mapLiveValue(config.components, etcdAddresses), tls });
   const webServer = await serveWeb({
     secure: config.secureListen,
-    plain: plainAddress(config.plainListen),
+    httpListen: parseHostPort(config.plainListen),
     tls,
     assets: await loadAssets(world, config.site),
     sessions,
@@ -64,7 +64,7 @@ export async function startDashboard(world: World, config: DashboardConfig): Pro
     log: telemetry.log,
     service: {
       handle: (path, body, visitor) =>
-        respond({ world, calls, live, sessions, store, isTestCluster }, path, body, visitor),
+        handleDashboardRequest({ world, calls, live, sessions, store, isTestCluster }, path, body, visitor),
       upgrade: (url, visitor, client, refuse) => {
         if (url.pathname === '/dashboard/api-health') return serveSocket(client, live.createHealthHandler());
         if (!isOperator(visitor)) return refuse(403);
@@ -116,12 +116,12 @@ function secureAddressOf(name: string, { components, apiservers }: DashboardConf
   const description = parseInstanceName(name)?.description;
   if (wire === undefined || description?.kind !== 'apiserver') return undefined;
   const secure = portOf(description, 'secure');
-  const ports = [wire.port + secure.offset - description.ports.wire.offset, secure.container];
+  const candidatePorts = [wire.port + secure.offset - description.ports.wire.offset, secure.container];
   const addressesOnHost = currentValueOf(apiservers).filter(({ host }) => host === wire.host);
-  return ports.flatMap((port) => addressesOnHost.filter((address) => address.port === port))[0];
+  return candidatePorts.flatMap((port) => addressesOnHost.filter((address) => address.port === port))[0];
 }
 
-function plainAddress(text: string): Address | undefined {
+function parseHostPort(text: string): Address | undefined {
   const [, host, port] = /^(.+):(\d+)$/.exec(text) ?? [];
   return host === undefined ? undefined : { host, port: Number(port) };
 }

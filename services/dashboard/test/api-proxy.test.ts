@@ -175,13 +175,13 @@ t.test('the proxy impersonates the user and groups, and rejects names invalid in
   ] as const) {
     currentSession.visitor = { commonName, organizations };
     const response = await fetch(`http://${host}:${port}/`);
-    const received: unknown = await response.json();
+    const responseBody: unknown = await response.json();
     const label = JSON.stringify(currentSession.visitor);
     if (expected !== 'refused') {
-      t.strictSame(received, expected, label);
+      t.strictSame(responseBody, expected, label);
       continue;
     }
-    t.match([response.status, received], [403, { kind: 'Status', reason: 'Forbidden' }], label);
+    t.match([response.status, responseBody], [403, { kind: 'Status', reason: 'Forbidden' }], label);
     const headers = { connection: 'Upgrade', upgrade: 'websocket' };
     const upgraded = await new Promise<number | undefined>((resolve, reject) =>
       request({ host, port, headers })

@@ -12,11 +12,11 @@ import { buildChart, shapeOf } from '../page/src/model/chart.js';
 import { connectionRoutes } from '../page/src/model/connection-routes.js';
 import { fitLayout, showsNodes } from '../page/src/model/layout.js';
 import { noMachine } from '../page/src/model/machine-layout.js';
-import { podLinksOf, podProblemsOf } from '../page/src/model/pod-traffic.js';
+import { buildPodLinks, findPodProblems } from '../page/src/model/pod-traffic.js';
 import { unresolvedFailures } from '../page/src/model/recent-connections.js';
 import type { Point } from '../page/src/model/routes.js';
 import { trackOf } from '../page/src/model/track.js';
-import { type PodCell, podCell } from '../page/src/objects/model/pods.js';
+import { type PodCell, toPodCell } from '../page/src/objects/model/pods.js';
 import { ConnectionFeed } from '../src/live/connection-feed.js';
 
 const componentNames = [
@@ -34,7 +34,7 @@ function buildApplication(services: number, replicas: number): Application {
   const buildPod = (app: string, index: number) => {
     const metadata = { namespace: 'default', name: `${app}-${index}`, labels: { app } };
     const spec = { nodeName: `node-${(index % 3) + 1}`, containers: [{ name: 'main' }] };
-    return podCell({ apiVersion: 'v1', kind: 'Pod', metadata, spec }, 'Running');
+    return toPodCell({ apiVersion: 'v1', kind: 'Pod', metadata, spec }, 'Running');
   };
   return {
     ingresses: [],
@@ -43,14 +43,14 @@ function buildApplication(services: number, replicas: number): Application {
   };
 }
 
-function layOutChart(objects: Application, show?: readonly string[], room = frame) {
+function layOutChart(objects: Application, show?: readonly string[], frameSize = frame) {
   const rows = buildRows(objects, show);
   const machineOf = ({ node }: PodCell) => (showsNodes(show) ? node : noMachine);
   const shapes = rows.map((row) => shapeOf(row, machineOf, show?.includes('containers') ?? false));
   const hasVisitors = rows.some(({ headers }) => headers.length > 0);
   const { layout, scale } = fitLayout(
     { names: componentNames, show, rows: shapes, hasVisitors, hasOtherNodes: false },
-    room,
+    frameSize,
   );
   return { scale, ...buildChart(layout, rows, machineOf) };
 }
@@ -80,8 +80,8 @@ t.test("every pod gets a unique position inside its node's column and its Servic
     buildApplication(100, 10),
     buildApplication(1, 500),
   ])
-    for (const room of [frame, { width: 356, height: 600 }]) {
-      const pods = [...layOutChart(objects, undefined, room).pods.values()];
+    for (const frameSize of [frame, { width: 356, height: 600 }]) {
+      const pods = [...layOutChart(objects, undefined, frameSize).pods.values()];
       t.equal(new Set(pods.map(({ x, y }) => `${x} ${y}`)).size, objects.pods.length);
       t.ok(
         pods.every(({ x, y, width, height, band, machine }) =>
@@ -120,7 +120,7 @@ t.test('a Service without a selector shows its endpoints', async (t) => {
 
 t.test('stalled flows and partitions mark the isolated pod, and not its peers', async (t) => {
   const objects = buildApplication(1, 3);
-  const replica = (index: number, stalled: number) => ({
+  const flowFromReplica = (index: number, stalled: number) => ({
     direction: 'in' as const,
     peerAddress: '',
     peerPod: `default/app0-${index}`,
@@ -131,13 +131,13 @@ t.test('stalled flows and partitions mark the isolated pod, and not its peers', 
     receivedBytes: 0,
     retransmits: 0,
   });
-  const primary = { pod: 'default/app0-0', uid: '', node: 'node-1', addresses: [], listening: [] };
-  const flows = podFlows([{ ...primary, timeMs: 0, periodMs: 2_000, flows: [replica(1, 0), replica(2, 1)] }]);
+  const primaryPod = { pod: 'default/app0-0', uid: '', node: 'node-1', addresses: [], listening: [] };
+  const flows = podFlows([{ ...primaryPod, timeMs: 0, periodMs: 2_000, flows: [flowFromReplica(1, 0), flowFromReplica(2, 1)] }]);
   const describeLinks = (cuts: PodCut[]) => [
-    ...podLinksOf(flows, cuts, layOutChart(objects)).map(
+    ...buildPodLinks(flows, cuts, layOutChart(objects)).map(
       ({ state, bytesPerSecond }) => `${state} ${bytesPerSecond}`,
     ),
-    ...[...podProblemsOf(flows, cuts, [])].map(([key, { state }]) => `${key}: ${state}`),
+    ...[...findPodProblems(flows, cuts, [])].map(([key, { state }]) => `${key}: ${state}`),
   ];
   t.strictSame(describeLinks([]), ['stalled 0', 'busy 300', 'default/app0-2: connections stalled']);
   const from = { namespace: 'default', selector: 'app=app0' };
@@ -233,10 +233,10 @@ t.test('a failed connection is unresolved until the client reaches every pod tha
     ...connection,
     hops: [buildHop('kube-proxy', 'kube-proxy-1', ...pods)],
   });
-  const [refusedConnection, rerouted] = [{ ...connectionTo(), outcome: 'refused' } as const, connectionTo('a', 'b')];
+  const [refusedConnection, reroutedConnection] = [{ ...connectionTo(), outcome: 'refused' } as const, connectionTo('a', 'b')];
   t.strictSame(unresolvedFailures([connectionTo('a'), refusedConnection]), [refusedConnection]);
-  t.strictSame(unresolvedFailures([refusedConnection, rerouted, connectionTo('b')]), [rerouted]);
-  t.strictSame(unresolvedFailures([rerouted, connectionTo('b'), connectionTo('a')]), []);
+  t.strictSame(unresolvedFailures([refusedConnection, reroutedConnection, connectionTo('b')]), [reroutedConnection]);
+  t.strictSame(unresolvedFailures([reroutedConnection, connectionTo('b'), connectionTo('a')]), []);
 });
 
 t.test("load balancer and API endpoint hops count as messages on the topology's links", async (t) => {

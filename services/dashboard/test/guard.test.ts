@@ -2,7 +2,7 @@ import t from 'tap';
 import { allowedCallTypes } from '../src/calls.js';
 import { type RequestFacts, rejectionReason } from '../src/http/guard.js';
 
-const plain: RequestFacts = {
+const httpRequest: RequestFacts = {
   method: 'GET',
   secure: false,
   host: '127.0.0.1:6499',
@@ -10,42 +10,42 @@ const plain: RequestFacts = {
   upgrade: false,
   hasCertificate: false,
 };
-const secure: RequestFacts = { ...plain, secure: true, host: 'dashboard.example:8443' };
+const secure: RequestFacts = { ...httpRequest, secure: true, host: 'dashboard.example:8443' };
 
 const cases: readonly {
   readonly title: string;
   readonly facts: RequestFacts;
   readonly expectedReason: RegExp | undefined;
 }[] = [
-  { title: 'reads from this machine', facts: plain, expectedReason: undefined },
-  { title: 'reads by the name localhost', facts: { ...plain, host: 'localhost:6499' }, expectedReason: undefined },
-  { title: 'reads by IPv6', facts: { ...plain, host: '[::1]:6499' }, expectedReason: undefined },
+  { title: 'reads from this machine', facts: httpRequest, expectedReason: undefined },
+  { title: 'reads by the name localhost', facts: { ...httpRequest, host: 'localhost:6499' }, expectedReason: undefined },
+  { title: 'reads by IPv6', facts: { ...httpRequest, host: '[::1]:6499' }, expectedReason: undefined },
   {
     title: 'a foreign name that points here',
-    facts: { ...plain, host: 'evil.example:6499' },
+    facts: { ...httpRequest, host: 'evil.example:6499' },
     expectedReason: /not a local host name/,
   },
-  { title: 'no name at all', facts: { ...plain, host: '' }, expectedReason: /not a local host name/ },
+  { title: 'no name at all', facts: { ...httpRequest, host: '' }, expectedReason: /not a local host name/ },
   { title: 'any name over HTTPS', facts: secure, expectedReason: undefined },
-  { title: 'a write without an Origin', facts: { ...plain, method: 'POST' }, expectedReason: /Origin/ },
+  { title: 'a write without an Origin', facts: { ...httpRequest, method: 'POST' }, expectedReason: /Origin/ },
   {
     title: 'a write of the page',
-    facts: { ...plain, method: 'PATCH', origin: 'http://127.0.0.1:6499' },
+    facts: { ...httpRequest, method: 'PATCH', origin: 'http://127.0.0.1:6499' },
     expectedReason: undefined,
   },
   {
     title: 'a write of another port',
-    facts: { ...plain, method: 'POST', origin: 'http://127.0.0.1:80' },
+    facts: { ...httpRequest, method: 'POST', origin: 'http://127.0.0.1:80' },
     expectedReason: /are not allowed/,
   },
   {
     title: 'a read of another page',
-    facts: { ...plain, origin: 'https://evil.example' },
+    facts: { ...httpRequest, origin: 'https://evil.example' },
     expectedReason: /are not allowed/,
   },
   {
     title: 'an opaque origin',
-    facts: { ...plain, method: 'POST', origin: 'null' },
+    facts: { ...httpRequest, method: 'POST', origin: 'null' },
     expectedReason: /are not allowed/,
   },
   {
@@ -53,10 +53,10 @@ const cases: readonly {
     facts: { ...secure, origin: 'http://dashboard.example:8443' },
     expectedReason: /are not allowed/,
   },
-  { title: 'a WebSocket without an Origin', facts: { ...plain, upgrade: true }, expectedReason: /Origin/ },
+  { title: 'a WebSocket without an Origin', facts: { ...httpRequest, upgrade: true }, expectedReason: /Origin/ },
   {
     title: 'a WebSocket of the page',
-    facts: { ...plain, upgrade: true, origin: 'http://127.0.0.1:6499' },
+    facts: { ...httpRequest, upgrade: true, origin: 'http://127.0.0.1:6499' },
     expectedReason: undefined,
   },
   {

@@ -2,7 +2,7 @@ import { openSoloStore } from '@kubelab/etcd-raft/solo';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import t, { type Test } from 'tap';
-import { parseTable, rowOf, selectColumns } from '../page/src/objects/model/table.js';
+import { parseTable, parseRow, selectColumns } from '../page/src/objects/model/table.js';
 import { handleHistory, listTraces } from '../src/history/history-service.js';
 import { handleLastKnown } from '../src/history/last-known.js';
 
@@ -19,21 +19,21 @@ function createSources(t: Test, responses: Readonly<Record<string, object>>) {
     requests.push(request);
     return responses[method];
   };
-  const put = async (object: object) => {
+  const putSecret = async (object: object) => {
     const key = Buffer.from('/registry/core/secrets/default/login');
     const success = [{ type: 'put', key, value: Buffer.from(JSON.stringify(object)) } as const];
     return (await store.txn({ compare: [], success, failure: [] })).header.revision;
   };
-  return { sources: { world, store, query }, store, put, requests };
+  return { sources: { world, store, query }, store, put: putSecret, requests };
 }
 
 t.test('an object revision is read from etcd, or from the history service after compaction', async (t) => {
   const responses = { object: {} };
-  const { sources, store, put } = createSources(t, responses);
-  const revision = await put({ data: { password: 'aHVudGVy' } });
+  const { sources, store, put: putSecret } = createSources(t, responses);
+  const revision = await putSecret({ data: { password: 'aHVudGVy' } });
   const objectAt = (requestedRevision: unknown) => handleHistory(sources, 'object', { ...secretLocation, revision: requestedRevision });
   t.has(await objectAt(revision), { modRevision: revision, object: { data: { password: '(not kept)' } } });
-  await store.compact(await put({}));
+  await store.compact(await putSecret({}));
   await t.rejects(objectAt(revision), { code: 'failedPrecondition' });
   responses.object = { change: {}, object: { kind: 'Secret' }, modRevision: revision };
   t.strictSame(await objectAt(revision), { revision, modRevision: revision, object: { kind: 'Secret' } });
@@ -58,8 +58,8 @@ t.test('change and trace lists include their backward-compatible fields', async 
 });
 
 t.test('revisions are compared using etcd, or the history service after compaction', async (t) => {
-  const { sources, store, put } = createSources(t, { differences: { differences: [] } });
-  const [from, to] = [await put({}), await put({ type: 'Opaque' })];
+  const { sources, store, put: putSecret } = createSources(t, { differences: { differences: [] } });
+  const [from, to] = [await putSecret({}), await putSecret({ type: 'Opaque' })];
   t.strictSame(await handleHistory(sources, 'between', { from, to }), {
     differences: [{ ...secretLocation, type: 'updated' }],
   });
@@ -86,7 +86,7 @@ t.test('last known objects have the columns and selectors of the API', async (t)
   t.strictSame(requests, [{ group: '', resource: 'pods', namespace: 'shop' }]);
   const { columns = [], rows = [] } = parseTable(response) ?? {};
   const rowTexts = (isPhone: boolean) =>
-    rows.map(rowOf).map((row) =>
+    rows.map(parseRow).map((row) =>
       selectColumns(columns, { isPhone, isWide: false, showNamespace: true })
         .map(({ cellOf }) => cellOf(row))
         .join(' '),

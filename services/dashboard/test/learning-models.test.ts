@@ -26,7 +26,7 @@ const lab = { name: 'lab', title: 'Lab', goal: '', look: [], steps: ['wait', 'ki
 const started: LabRun = { lab, steps: new Map(), lessons: [] };
 
 t.test('a routine lab step is collapsed only after it has passed', async (t) => {
-  const rowsWith = (state: 'running' | 'passed' | 'failed') => {
+  const rowsForState = (state: 'running' | 'passed' | 'failed') => {
     const events: ScenarioEvent[] = [
       { atMs: 0, step: 1, state: 'passed', text: 'wait' },
       { atMs: 0, step: 2, state: 'passed', text: 'kill' },
@@ -36,9 +36,9 @@ t.test('a routine lab step is collapsed only after it has passed', async (t) => 
   };
   const killRow = { number: 2, state: 'passed', sentence: 'Kill.' };
   const checkRow = { number: 3, sentence: 'Check.' };
-  t.strictSame(rowsWith('running'), { visibleRows: [killRow, { ...checkRow, state: 'running' }], collapsedRows: [] });
-  t.strictSame(rowsWith('passed'), { visibleRows: [killRow], collapsedRows: [{ ...checkRow, state: 'passed' }] });
-  t.strictSame(rowsWith('failed'), {
+  t.strictSame(rowsForState('running'), { visibleRows: [killRow, { ...checkRow, state: 'running' }], collapsedRows: [] });
+  t.strictSame(rowsForState('passed'), { visibleRows: [killRow], collapsedRows: [{ ...checkRow, state: 'passed' }] });
+  t.strictSame(rowsForState('failed'), {
     visibleRows: [killRow, { ...checkRow, state: 'failed', error: 'line 9: expect' }],
     collapsedRows: [],
   });

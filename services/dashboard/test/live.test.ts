@@ -37,7 +37,7 @@ t.test('an apiserver that is unresponsive for a while is reported once; a short 
   const unresponsive: string[] = [];
   const clients = createComponentClients(context, tls, { 'apiserver-0': address });
   const liveData = createLiveData(context, clients, (name) => unresponsive.push(name));
-  const pausedFor = async (ms: number, state: string) => {
+  const pauseAndExpect = async (ms: number, state: string) => {
     simulation.pause('apiserver-0');
     await simulation.run({ untilMs: simulation.nowMs + ms });
     t.match(liveData.states(), [{ name: 'apiserver-0', state }]);
@@ -47,9 +47,9 @@ t.test('an apiserver that is unresponsive for a while is reported once; a short 
   };
   await simulation.run({ untilMs: 5_000 });
   await serving;
-  await pausedFor(1_500, 'running');
+  await pauseAndExpect(1_500, 'running');
   t.strictSame(unresponsive, []);
-  await pausedFor(20_000, 'silent');
+  await pauseAndExpect(20_000, 'silent');
   t.strictSame(unresponsive, ['apiserver-0']);
   liveData.stop();
 });
@@ -93,15 +93,15 @@ t.test('a browser that joins late or misses a frame still decodes later traffic 
   const feed = new MessageFeed(context, clients);
   const viewers = new Viewers(context, clients, feed, () => []);
   const connectBrowser = () => {
-    const page = { flows: [] as Flow[], takes: true };
+    const browser = { flows: [] as Flow[], takes: true };
     const reader = new FlowReader();
     const send = (text: string) => {
       const { traffic } = JSON.parse(text);
-      if (page.takes && traffic !== undefined) page.flows.push(...reader.read(traffic));
-      return page.takes;
+      if (browser.takes && traffic !== undefined) browser.flows.push(...reader.read(traffic));
+      return browser.takes;
     };
     viewers.createSocketHandler().onOpen(send, t.fail);
-    return page;
+    return browser;
   };
   const addMessage = (kind: string) => {
     const record = { direction: 'send', from: 'a', to: `of ${kind}`, kind, key: '', bytes: 1 } as const;

@@ -1,13 +1,13 @@
 import type { LogQuery, LogResponse } from '@kubelab/history/logs';
 import t from 'tap';
-import { applyViewChanges, toSearchPattern, logsLink, parseLogViewState, plainTextOf } from '../page/src/logs/model/address.js';
+import { applyViewChanges, toSearchPattern, logsLink, parseLogViewState, fromSearchPattern } from '../page/src/logs/model/address.js';
 import { periodOf, addToHistogram } from '../page/src/logs/model/counts.js';
 import { LogReader } from '../page/src/logs/model/log-reader.js';
 import { formatLogLine, LogRows } from '../page/src/logs/model/rows.js';
 
 /** A marker for five log lines that were lost at the given time. */
 const gapAt = (timeMs: number) => ({ source: 'node-1', lane: 'logs', count: 5, timeMs });
-const response = (timesMs: readonly number[], overrides: Partial<LogResponse> = {}): LogResponse => ({
+const buildResponse = (timesMs: readonly number[], overrides: Partial<LogResponse> = {}): LogResponse => ({
   lines: timesMs.map((timeMs) => ({ timeMs, text: '' })),
   position: 'end',
   gaps: [],
@@ -29,22 +29,22 @@ t.test('the filter is stored in the URL; pod and component filters are mutually 
 t.test('search text is escaped, and not treated as a regular expression', async (t) => {
   const text = '[error] a.b\\(';
   t.equal(toSearchPattern(text), '(?i)\\[error\\] a\\.b\\\\\\(');
-  t.equal(plainTextOf(toSearchPattern(text)), text);
-  t.strictSame(['', 'a', '(?i)a|b', '(?i)\\d'].map(plainTextOf), ['', undefined, undefined, undefined]);
+  t.equal(fromSearchPattern(toSearchPattern(text)), text);
+  t.strictSame(['', 'a', '(?i)a|b', '(?i)\\d'].map(fromSearchPattern), ['', undefined, undefined, undefined]);
 });
 
 t.test('rows grow at both ends, show each gap once, and stay within their limit', async (t) => {
   const gaps = [gapAt(2), gapAt(6)];
-  const log = new LogRows(8, response([5, 6], { gaps, older: 'x' }));
+  const log = new LogRows(8, buildResponse([5, 6], { gaps, older: 'x' }));
   t.strictSame([summarizeRows(log), log.olderCursor], [[5, 'gap', 6], 'x']);
   const { firstNumber } = log;
-  log.addOlder(response([1, 2], { gaps }));
+  log.addOlder(buildResponse([1, 2], { gaps }));
   t.strictSame(
     [summarizeRows(log), log.firstNumber, log.hasOlder],
     [[1, 'gap', 2, 5, 'gap', 6], firstNumber - 3, false],
   );
-  t.equal(log.addNewer(response([], { gaps })), false);
-  log.addNewer(response([7, 8, 9], { gaps }));
+  t.equal(log.addNewer(buildResponse([], { gaps })), false);
+  log.addNewer(buildResponse([7, 8, 9], { gaps }));
   t.strictSame(summarizeRows(log), ['gap', 2, 5, 'gap', 6, 7, 8, 9]);
   t.strictSame(
     [log.firstNumber, log.hasOlder, log.olderCursor, log.firstLineMs],
@@ -80,12 +80,12 @@ t.test('adding lines to a full histogram widens its buckets', async (t) => {
 t.test('follow mode fetches only new lines and adds them to the histogram locally', async (t) => {
   const queries: LogQuery[] = [];
   const responses = [
-    response([1_000]),
-    response([], { histogram: { fromMs: 1_000, bucketMs: 500, counts: [1, 1] } }),
-    response([1_900, 2_100], { position: 'later' }),
-    response([]),
+    buildResponse([1_000]),
+    buildResponse([], { histogram: { fromMs: 1_000, bucketMs: 500, counts: [1, 1] } }),
+    buildResponse([1_900, 2_100], { position: 'later' }),
+    buildResponse([]),
   ];
-  const reader = new LogReader(async (query) => responses[queries.push(query) - 1] ?? response([]), {
+  const reader = new LogReader(async (query) => responses[queries.push(query) - 1] ?? buildResponse([]), {
     pod: 'a',
   });
   await reader.readFirst();

@@ -25,12 +25,12 @@ import {
   compareRows,
   matchesWords,
   parseTable,
-  rowOf,
+  parseRow,
   wordsOf,
 } from '../page/src/objects/model/table.js';
 import { buildDecisionMatrix } from '../page/src/objects/model/why-matrix.js';
 
-const resource = (name: string, kind: string, overrides: object = {}) => ({
+const buildResource = (name: string, kind: string, overrides: object = {}) => ({
   resource: name,
   responseKind: { group: '', version: '', kind },
   scope: 'Namespaced',
@@ -46,22 +46,22 @@ const discovery = {
         {
           version: 'v1',
           resources: [
-            resource('pods', 'Pod', { shortNames: ['po'], subresources: [{ subresource: 'log' }] }),
-            resource('nodes', 'Node', { scope: 'Cluster', shortNames: ['no'] }),
-            resource('bindings', 'Binding', { verbs: ['create'] }),
+            buildResource('pods', 'Pod', { shortNames: ['po'], subresources: [{ subresource: 'log' }] }),
+            buildResource('nodes', 'Node', { scope: 'Cluster', shortNames: ['no'] }),
+            buildResource('bindings', 'Binding', { verbs: ['create'] }),
           ],
         },
       ],
     },
     {
       metadata: { name: 'metrics.k8s.io' },
-      versions: [{ version: 'v1beta1', resources: [resource('pods', 'PodMetrics')] }],
+      versions: [{ version: 'v1beta1', resources: [buildResource('pods', 'PodMetrics')] }],
     },
     {
       metadata: { name: 'autoscaling' },
       versions: [
-        { version: 'v2', resources: [resource('horizontalpodautoscalers', 'HorizontalPodAutoscaler')] },
-        { version: 'v1', resources: [resource('horizontalpodautoscalers', 'HorizontalPodAutoscaler')] },
+        { version: 'v2', resources: [buildResource('horizontalpodautoscalers', 'HorizontalPodAutoscaler')] },
+        { version: 'v1', resources: [buildResource('horizontalpodautoscalers', 'HorizontalPodAutoscaler')] },
       ],
     },
   ],
@@ -114,7 +114,7 @@ t.test('Table rows are parsed, sorted by column and searched', async (t) => {
     })),
   });
   if (table === undefined) throw new Error('no table');
-  const rows = table.rows.map(rowOf);
+  const rows = table.rows.map(parseRow);
   t.equal(table.resourceVersion, '7');
   t.equal(table.columns[3]?.priority, 1);
   const namesSortedBy = (column: number, descending = false) =>
@@ -157,7 +157,7 @@ t.test('a collection keeps the latest version of each key, sorted, up to its lim
   );
 });
 
-const rebuilt = (before: string, after: string) => {
+const reconstructFromDiff = (before: string, after: string) => {
   const lines = diffLines(before, after);
   const textOfKinds = (...kinds: string[]) =>
     lines
@@ -179,16 +179,16 @@ t.test('a line diff contains both texts, and is as short as possible', async (t)
     ['1\n2\n3\n4\n5\n', '0\n1\n2\n4\n5\n6\n', 3],
   ];
   for (const [before, after, edits] of cases) {
-    const reconstruction = rebuilt(before, after);
+    const reconstruction = reconstructFromDiff(before, after);
     t.equal(reconstruction.before, before);
     t.equal(reconstruction.after, after);
     t.equal(reconstruction.lines.filter(({ kind }) => kind !== 'same').length, edits, `${before}|${after}`);
   }
-  const [, changedLine] = rebuilt('a\nb\n', 'a\nc\n').lines;
+  const [, changedLine] = reconstructFromDiff('a\nb\n', 'a\nc\n').lines;
   t.strictSame(changedLine, { kind: 'removed', text: 'b', before: 2, after: undefined });
   const longText = Array.from({ length: 3_000 }, (_, index) => `${index}\n`).join('');
   const unrelatedText = Array.from({ length: 3_000 }, (_, index) => `x${index}\n`).join('');
-  t.equal(rebuilt(longText, unrelatedText).after, unrelatedText, 'texts that have nothing in common');
+  t.equal(reconstructFromDiff(longText, unrelatedText).after, unrelatedText, 'texts that have nothing in common');
 });
 
 t.test('unchanged lines are folded, except some around changes', async (t) => {

@@ -1,7 +1,7 @@
 import type { Deployment, Job, Node, Pod, ReplicaSet, StatefulSet } from '@kubelab/api';
 import t from 'tap';
 import { isUnhealthyCondition, toNodeCard, computeNodeLoads, shareOf, taintText } from '../page/src/objects/model/nodes.js';
-import { bytesText, cpuText, podAmounts, podCell, podTone } from '../page/src/objects/model/pods.js';
+import { bytesText, cpuText, podAmounts, toPodCell, podTone } from '../page/src/objects/model/pods.js';
 import { restartPatch, undoPatch } from '../page/src/objects/model/rollout-patches.js';
 import {
   deploymentWorkload,
@@ -9,7 +9,7 @@ import {
   podsByOwner,
   progressOf,
   replicaSetCard,
-  revisionGroups,
+  groupByRevision,
   statefulSetWorkload,
 } from '../page/src/objects/model/workloads.js';
 
@@ -161,7 +161,7 @@ t.test('revisions are shown side by side with their pods', async (t) => {
     spec: { replicas, selector: {} },
   });
   const podOwnedBy = (name: string, owner: string) =>
-    podCell(
+    toPodCell(
       buildPod({
         metadata: {
           name,
@@ -170,7 +170,7 @@ t.test('revisions are shown side by side with their pods', async (t) => {
       }),
       'Running',
     );
-  const groups = revisionGroups(
+  const groups = groupByRevision(
     deploymentWorkload(buildDeployment({}, undefined)),
     [buildReplicaSet('c', '3', 2), buildReplicaSet('a', '1', 0), buildReplicaSet('b', '2', 1)].map(replicaSetCard),
     podsByOwner([podOwnedBy('one', 'b'), podOwnedBy('two', 'c'), podOwnedBy('other', 'z')]),
@@ -221,7 +221,7 @@ t.test('the load of a node is the requests of its pods, except finished ones', a
     },
   };
   const withRequests = (status: Pod['status'], cpu: string) =>
-    podCell(
+    toPodCell(
       buildPod({
         spec: { containers: [{ name: 'c', resources: { requests: { cpu } } }] },
         ...(status === undefined ? {} : { status }),

@@ -44,7 +44,7 @@ function historyWithRoles(words: string) {
 t.test('a member that was down before the dashboard opened is shown and counted', async (t) => {
   const { history, states } = historyWithRoles('candidate down down');
   history.add(0, 'b', undefined);
-  t.strictSame(history.roles('b', 10), [{ fromMs: 0, toMs: 10, role: 'gone', term: 0 }]);
+  t.strictSame(history.roleSpans('b', 10), [{ fromMs: 0, toMs: 10, role: 'gone', term: 0 }]);
   t.strictSame(
     addUnreportedMembers(history.membersAt(0), []).map(({ name }) => name),
     voters,

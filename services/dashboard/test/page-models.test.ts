@@ -65,11 +65,11 @@ t.test("RaftHistory returns each member's status at a given time", async (t) => 
   history.add(210, 'etcd-raft-0', undefined);
   history.add(300, 'etcd-raft-1', buildMemberStatus('etcd-raft-1', { role: 'leader', term: 2, vote: 'etcd-raft-1' }));
   history.add(400, 'etcd-raft-0', buildMemberStatus('etcd-raft-0', { term: 2 }));
-  const roles = (atMs: number) => history.membersAt(atMs).map(({ status }) => status?.role);
-  t.strictSame(roles(50), [undefined, undefined]);
-  t.strictSame(roles(150), ['leader', 'follower']);
-  t.strictSame(roles(250), [undefined, 'follower']);
-  t.strictSame(roles(500), ['follower', 'leader']);
+  const rolesAt = (atMs: number) => history.membersAt(atMs).map(({ status }) => status?.role);
+  t.strictSame(rolesAt(50), [undefined, undefined]);
+  t.strictSame(rolesAt(150), ['leader', 'follower']);
+  t.strictSame(rolesAt(250), [undefined, 'follower']);
+  t.strictSame(rolesAt(500), ['follower', 'leader']);
   t.strictSame(
     history.events.map(({ atMs, member: who, text }) => [atMs, who, text]),
     [
@@ -79,7 +79,7 @@ t.test("RaftHistory returns each member's status at a given time", async (t) => 
     ],
   );
   t.strictSame(
-    history.roles('etcd-raft-0', 500).map(({ fromMs, toMs, role }) => [fromMs, toMs, role]),
+    history.roleSpans('etcd-raft-0', 500).map(({ fromMs, toMs, role }) => [fromMs, toMs, role]),
     [
       [100, 200, 'leader'],
       [200, 400, 'gone'],
@@ -275,9 +275,9 @@ t.test('a recorded status lists only changed components; the others stay the sam
   const statesAt = (timeMs: number) => playback.statesAt(timeMs).map(({ name, state }) => `${name} ${state}`);
   t.strictSame(statesAt(2), ['a running', 'b running']);
   t.strictSame(statesAt(5), ['a stopped', 'b running']);
-  const roles = (timeMs: number) => playback.raft.membersAt(timeMs).map((moment) => moment.status?.role);
-  t.strictSame(roles(4), ['leader', 'follower'], 'an unlisted member keeps its role');
-  t.strictSame(roles(5), [undefined, 'follower'], 'a stopped member has no role');
+  const rolesAt = (timeMs: number) => playback.raft.membersAt(timeMs).map((moment) => moment.status?.role);
+  t.strictSame(rolesAt(4), ['leader', 'follower'], 'an unlisted member keeps its role');
+  t.strictSame(rolesAt(5), [undefined, 'follower'], 'a stopped member has no role');
   t.equal(playback.diagramNameOf('reader-1'), 'client');
   const leaderStatus = (name: string, state: string) => ({ ...status(name, state), role: 'leader' });
   const entries = [

@@ -67,13 +67,13 @@ t.test('no follower is reported ahead of its leader, although the log grows betw
     };
   });
   const rolesFurthestAhead: unknown[] = [];
-  const receive = (frame: string) => {
+  const receiveFrame = (frame: string) => {
     const { raft }: { raft?: { members: { role: string; commitIndex: number }[] } } = JSON.parse(frame);
     if (raft !== undefined)
       rolesFurthestAhead.push(raft.members.sort((a, b) => b.commitIndex - a.commitIndex)[0]?.role);
     return true;
   };
-  viewers.createSocketHandler().onOpen(receive, () => undefined);
+  viewers.createSocketHandler().onOpen(receiveFrame, () => undefined);
   await simulation.run({ untilMs: 7_100 });
   // Eleven reports: one on connection, and one every 200 ms for two seconds.
   t.strictSame(rolesFurthestAhead, Array(11).fill('leader'));
@@ -83,12 +83,12 @@ t.test("a member's report is not held back by a member that does not respond", a
   const { simulation, viewers } = await startViewers(t, (_name, askedMs) => ({ askedMs }));
   simulation.pause('etcd-raft-0');
   const agesMs: number[] = [];
-  const receive = (frame: string) => {
+  const receiveFrame = (frame: string) => {
     const { raft }: { raft?: { atMs: number; members: { askedMs: number }[] } } = JSON.parse(frame);
     agesMs.push(...(raft?.members.map(({ askedMs }) => raft.atMs - askedMs) ?? []));
     return true;
   };
-  viewers.createSocketHandler().onOpen(receive, () => undefined);
+  viewers.createSocketHandler().onOpen(receiveFrame, () => undefined);
   await simulation.run({ untilMs: 7_000 });
   t.ok(agesMs.length >= 8 && Math.max(...agesMs) < 50, `ages in ms: ${agesMs}`);
 });

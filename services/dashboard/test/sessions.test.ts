@@ -28,19 +28,19 @@ t.test('a sign-in token works once, for its user, within five minutes', async (t
   const world = worldAt(1_000);
   const sessions = createSessions(world, 'key');
   const token = sessions.mintToken(admin);
-  t.strictSame(sessions.redeem(token), admin);
-  t.equal(sessions.redeem(token), undefined, 'a used token is refused');
+  t.strictSame(sessions.redeemToken(token), admin);
+  t.equal(sessions.redeemToken(token), undefined, 'a used token is refused');
   const expiringToken = sessions.mintToken(admin);
   world.advanceTime(5 * 60_000);
-  t.equal(sessions.redeem(expiringToken), undefined);
-  t.equal(sessions.redeem(''), undefined);
+  t.equal(sessions.redeemToken(expiringToken), undefined);
+  t.equal(sessions.redeemToken(''), undefined);
 });
 
 t.test('the oldest tokens are evicted above the limit of 100', async (t) => {
   const sessions = createSessions(worldAt(0), 'key');
   const tokens = Array.from({ length: 101 }, () => sessions.mintToken(admin));
-  t.equal(sessions.redeem(tokens[0] ?? ''), undefined);
-  t.strictSame(sessions.redeem(tokens[1] ?? ''), admin);
+  t.equal(sessions.redeemToken(tokens[0] ?? ''), undefined);
+  t.strictSame(sessions.redeemToken(tokens[1] ?? ''), admin);
 });
 
 t.test('a session survives a restart, but not expiry, tampering or a key change', async (t) => {

@@ -6,9 +6,9 @@ import type { IncidentStep, IncidentSummary } from '@kubelab/history/incidents';
 import t from 'tap';
 import { buildCard } from '../page/src/model/cards.js';
 import { ActivityLog, findRelatedIncident } from '../page/src/model/happenings.js';
-import { PodMoves } from '../page/src/model/pod-places.js';
+import { PodMoveTracker } from '../page/src/model/pod-places.js';
 import { diagnosePod } from '../page/src/objects/model/pod-findings.js';
-import { type PodCell, podCell } from '../page/src/objects/model/pods.js';
+import { type PodCell, toPodCell } from '../page/src/objects/model/pods.js';
 
 type State = 'running' | 'starting' | 'silent' | 'down';
 
@@ -24,14 +24,14 @@ t.test('a leader failure is listed before the election, even if it is reported l
     [snapshot('etcd-raft-0', 'running', 'leader'), snapshot('etcd-raft-1', 'running', 'follower')],
     0,
   );
-  activity.raft([{ name: 'etcd-raft-1', role: 'follower', term: 2, leader: 'etcd-raft-0' }], 0);
-  activity.raft([{ name: 'etcd-raft-0', role: 'leader', term: 2, leader: 'etcd-raft-0' }], 0);
+  activity.recordRaft([{ name: 'etcd-raft-1', role: 'follower', term: 2, leader: 'etcd-raft-0' }], 0);
+  activity.recordRaft([{ name: 'etcd-raft-0', role: 'leader', term: 2, leader: 'etcd-raft-0' }], 0);
   const twoLeaders = [
     { name: 'etcd-raft-1', role: 'leader', term: 3, leader: 'etcd-raft-1' },
     { name: 'etcd-raft-0', role: 'leader', term: 2, leader: 'etcd-raft-0' },
   ];
   for (const atMs of [1_200, 1_400]) {
-    activity.raft(twoLeaders, atMs);
+    activity.recordRaft(twoLeaders, atMs);
     activity.recordComponents(
       [snapshot('etcd-raft-0', 'running', 'leader'), snapshot('etcd-raft-1', 'running', 'leader')],
       atMs,
@@ -62,17 +62,17 @@ t.test('a member that is cut off is reported, and the loser of an election is no
   }));
   const preCandidate = { name: 'm2', role: 'preCandidate', term: 2, leader: '' };
   const follower = { ...preCandidate, role: 'follower', leader: 'm0' };
-  activity.raft([...majority, preCandidate], 0);
-  activity.raft([follower], 200);
-  for (const atMs of [1_000, 2_000, 3_000]) activity.raft([preCandidate], atMs);
-  activity.raft([follower], 4_000);
+  activity.recordRaft([...majority, preCandidate], 0);
+  activity.recordRaft([follower], 200);
+  for (const atMs of [1_000, 2_000, 3_000]) activity.recordRaft([preCandidate], atMs);
+  activity.recordRaft([follower], 4_000);
   t.strictSame(linesOf(activity), ['1000 m2 is cut off from the leader', '4000 m2 has a leader again']);
 });
 
 t.test('pods replaced from one node within a short time share one feed entry', async (t) => {
   const activity = new ActivityLog();
-  for (const index of [2, 3, 2]) activity.replaced({ from: 'node-1', to: `node-${index}` }, index);
-  activity.replaced({ from: 'node-1', to: 'node-2' }, 60_000);
+  for (const index of [2, 3, 2]) activity.recordReplacement({ from: 'node-1', to: `node-${index}` }, index);
+  activity.recordReplacement({ from: 'node-1', to: 'node-2' }, 60_000);
   t.strictSame(linesOf(activity), [
     '2 node-1 lost 3 pods, replaced on 2 nodes',
     '60000 node-1 lost a pod, replaced on node-2',
@@ -146,11 +146,11 @@ function buildPod(name: string, nodeName: string, options: { uid?: string; delet
     ],
     deletionTimestamp: options.deleted && '2026-01-01T00:00:00Z',
   };
-  return podCell({ apiVersion: 'v1', kind: 'Pod', metadata, spec: { nodeName, containers: [] } }, 'Running');
+  return toPodCell({ apiVersion: 'v1', kind: 'Pod', metadata, spec: { nodeName, containers: [] } }, 'Running');
 }
 
 t.test('a replacement pod is reported as a move from the lost pod once it is scheduled', async (t) => {
-  const moveTracker = new PodMoves();
+  const moveTracker = new PodMoveTracker();
   const movesAt = (nowMs: number, ...pods: PodCell[]) =>
     moveTracker.update(pods, nowMs).map(({ from, to }) => `${from.uid} > ${to.uid}`);
   const lostPod = buildPod('web-a', 'node-1', { deleted: true });
@@ -169,7 +169,7 @@ t.test('a replacement pod is reported as a move from the lost pod once it is sch
 });
 
 t.test('scaling to zero and back is not a pod move, but is reported as a Service outage', async (t) => {
-  const moveTracker = new PodMoves();
+  const moveTracker = new PodMoveTracker();
   const originalPod = buildPod('web-a', 'node-1');
   const scaledTo = (desired: number, ...pods: PodCell[]) =>
     moveTracker.update(pods, 0, [{ uid: originalPod.owner, desired }]).length;
@@ -204,10 +204,10 @@ t.test('a failing pod is explained by its most severe reason', async (t) => {
   t.match(topFinding({ initContainerStatuses: [crashingStatus], containerStatuses: [initializingStatus] }), /^bad CrashLoop/);
   const unschedulableCondition = { type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message: 'no cpu' };
   t.equal(topFinding({ conditions: [unschedulableCondition] }), 'bad Unschedulable: no cpu');
-  const probe = { reason: 'Unhealthy', message: 'Readiness probe failed: 500', count: 3 };
+  const probeEvent = { reason: 'Unhealthy', message: 'Readiness probe failed: 500', count: 3 };
   const runningStatus = { containerStatuses: [{ ...baseStatus, state: { running: {} } }] };
-  t.equal(topFinding(runningStatus, probe), 'bad Unhealthy: Readiness probe failed: 500 (3 times)');
-  t.match(topFinding({ ...runningStatus, conditions: [{ type: 'Ready', status: 'True' }] }, probe), /^good Ready/);
+  t.equal(topFinding(runningStatus, probeEvent), 'bad Unhealthy: Readiness probe failed: 500 (3 times)');
+  t.match(topFinding({ ...runningStatus, conditions: [{ type: 'Ready', status: 'True' }] }, probeEvent), /^good Ready/);
   const mountEvent = { reason: 'FailedMount', message: 'no such Secret', count: 1 };
   t.equal(topFinding({ containerStatuses: [initializingStatus] }, mountEvent), 'bad FailedMount: no such Secret');
 });

@@ -3,7 +3,7 @@
 
 import { instancesOf, type Topology } from '@kubelab/topology';
 import t from 'tap';
-import type { Box, Placed, Size } from '../page/src/model/boxes.js';
+import type { Box, PlacedCard, Size } from '../page/src/model/boxes.js';
 import { fitLayout, type Layout } from '../page/src/model/layout.js';
 import { plannedLinks, type Route, routeOf } from '../page/src/model/routes.js';
 import { moveAlong, trackOf } from '../page/src/model/track.js';
@@ -14,10 +14,10 @@ function componentNamesOf(topology: Partial<Topology>): string[] {
   return names.filter((name) => name !== 'dashboard-0');
 }
 
-const processes = componentNamesOf({});
+const processCluster = componentNamesOf({});
 const composeCluster = componentNamesOf({ containers: true, nodePorts: { first: 30_000, last: 30_010 } });
 const clusters = [
-  processes,
+  processCluster,
   composeCluster,
   componentNamesOf({ etcdMembers: 1, apiservers: 1, electedInstances: 1, nodes: 0, hollowKubelets: 1 }),
   componentNamesOf({ etcdMembers: 4, apiservers: 3, nodes: 5, containers: true }),
@@ -61,7 +61,7 @@ t.test("component cards do not overlap and fit within the frame's width", async 
 });
 
 t.test('the default clusters need no scrolling, and have their full size on a projector', async (t) => {
-  for (const names of [processes, composeCluster]) {
+  for (const names of [processCluster, composeCluster]) {
     for (const frame of Object.values(frames)) {
       const { layout, scale } = layoutFor(names, frame);
       t.ok(layout.height * scale <= frame.height + 1, `${frame.width} pixels wide`);
@@ -71,7 +71,7 @@ t.test('the default clusters need no scrolling, and have their full size on a pr
 });
 
 t.test('the wide layout is kept when a side panel narrows the frame', async (t) => {
-  const { places } = layoutFor(processes, { ...frames.projector, width: 742 }).layout;
+  const { places } = layoutFor(processCluster, { ...frames.projector, width: 742 }).layout;
   t.ok((places.get('client')?.y ?? Number.NaN) < (places.get('apiserver-0')?.y ?? 0));
 });
 
@@ -82,8 +82,8 @@ t.test('a cloud-controller-manager is drawn in a machine only if it runs on one'
     return machines.filter((box) => place !== undefined && overlap(box, place)).map((box) => box.name);
   };
   t.strictSame(machinesContaining(composeCluster, 'cloud-controller-manager-1'), ['node-2']);
-  t.strictSame(machinesContaining(processes, 'cloud-controller-manager-0'), []);
-  t.strictSame(machinesContaining(processes, 'kube-proxy-1'), ['node-1']);
+  t.strictSame(machinesContaining(processCluster, 'cloud-controller-manager-0'), []);
+  t.strictSame(machinesContaining(processCluster, 'kube-proxy-1'), ['node-1']);
 });
 
 t.test('every component has links before its first message', async (t) => {
@@ -96,7 +96,7 @@ t.test('every component has links before its first message', async (t) => {
 });
 
 /** Returns the planned links, and those of chaos-0, which calls everything. */
-function linksOf({ places }: Layout): (readonly [Placed, Placed])[] {
+function linksOf({ places }: Layout): (readonly [PlacedCard, PlacedCard])[] {
   const names = [...places.keys()];
   const chaosLinks = names.filter((name) => name !== 'chaos-0').map((name) => `chaos-0|${name}`);
   return [...plannedLinks(names), ...chaosLinks].flatMap((key) => {
@@ -129,11 +129,11 @@ t.test('a link connects its two cards without crossing another card', async (t) 
 
 t.test("each client's link attaches to the apiserver card at a different point", async (t) => {
   const { layout } = layoutFor(composeCluster, frames.projector);
-  const ports = linksOf(layout)
+  const attachmentPoints = linksOf(layout)
     .filter(([a, b]) => a.name === 'apiserver-0' && b.zone !== 'store')
     .map(([a, b]) => Math.round((routeOf(a, b, layout)[0]?.x ?? 0) / 4));
-  t.ok(ports.length > 15);
-  t.equal(new Set(ports).size, ports.length);
+  t.ok(attachmentPoints.length > 15);
+  t.equal(new Set(attachmentPoints).size, attachmentPoints.length);
 });
 
 t.test('a moving message is at the right position after a distance', async (t) => {

@@ -7,7 +7,7 @@ import {
   parseUsageViewState,
   periodChanges,
   periodOf,
-  queryOf,
+  toUsageQuery,
   shiftPeriod,
 } from '../page/src/usage/model/address.js';
 import { buildCharts, isolatedPoints, buildMarks, valuesAt, valueText } from '../page/src/usage/model/charts.js';
@@ -15,9 +15,9 @@ import { buildCharts, isolatedPoints, buildMarks, valuesAt, valueText } from '..
 const parseState = (query: string) => parseUsageViewState(new URLSearchParams(query));
 
 t.test("URL parameters select the Usage view's scope, filters and period", async (t) => {
-  t.has(queryOf(parseState('node=node-1')), { scope: 'nodes', name: 'node-1' });
-  t.has(queryOf(parseState('component=etcd-raft-0')), { scope: 'components', name: 'etcd-raft-0' });
-  t.has(queryOf(parseState('namespace=shop&pod=web&node=n')), {
+  t.has(toUsageQuery(parseState('node=node-1')), { scope: 'nodes', name: 'node-1' });
+  t.has(toUsageQuery(parseState('component=etcd-raft-0')), { scope: 'components', name: 'etcd-raft-0' });
+  t.has(toUsageQuery(parseState('namespace=shop&pod=web&node=n')), {
     scope: 'pods',
     namespace: 'shop',
     name: 'web',

@@ -30,18 +30,18 @@ async function startWebServer() {
   const subject = { commonName: 'dashboard-0', organizations: [], hosts: [host] };
   const serverCertificate = await issueCertificate(authority, subject, options);
   const sessions = createSessions(world, serverCertificate.keyPem);
-  const page: Asset = {
+  const indexPage: Asset = {
     type: 'text/html',
     etag: '"1"',
     immutable: false,
     bytes: { identity: Buffer.from('<title>kubelab</title>') },
   };
-  const [secure, plain] = [await findFreePort(), await findFreePort()];
+  const [secure, httpPort] = [await findFreePort(), await findFreePort()];
   const webServer = await serveWeb({
     secure: { host, port: secure },
-    plain: { host, port: plain },
+    httpListen: { host, port: httpPort },
     tls: { ...serverCertificate, caPem: authority.certPem, identity: subject },
-    assets: new Map([['/index.html', page]]),
+    assets: new Map([['/index.html', indexPage]]),
     sessions,
     proxy: {
       serve: async (_request, response) => void response.end('proxied'),
@@ -65,7 +65,7 @@ async function startWebServer() {
     log: silentTelemetry(world, 'dashboard', 'dashboard-0').log,
   });
   t.teardown(() => webServer.close());
-  return { origin: `http://${host}:${plain}`, port: plain, mintToken: () => sessions.mintToken(admin) };
+  return { origin: `http://${host}:${httpPort}`, port: httpPort, mintToken: () => sessions.mintToken(admin) };
 }
 
 const { origin, port, mintToken } = await startWebServer();

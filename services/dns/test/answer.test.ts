@@ -9,7 +9,7 @@ const objects = createClusterObjects(shop);
  * Resolves a name against the `shop` fixture of cluster.ts, and returns one record per line. `ZONE` stands
  * for `cluster.local`, `+` marks an additional record, and `+ -> NAME` a name that must be resolved upstream.
  */
-function query(name: string, type: string): string {
+function resolveToText(name: string, type: string): string {
   const labels = name.replaceAll('ZONE', 'cluster.local').split('.');
   const answer = answerQuestion(objects, 'cluster.local', { labels, type });
   if (answer.kind === 'noData' || answer.kind === 'noName' || answer.kind === 'outside') return answer.kind;
@@ -118,5 +118,5 @@ const cases: readonly (readonly [what: string, question: string, ...answer: stri
 for (const [title, question, ...expectedLines] of cases)
   t.test(`${title}: ${question}`, async (t) => {
     const [name = '', type = ''] = question.split(' ');
-    t.equal(query(name, type), expectedLines.join('\n'));
+    t.equal(resolveToText(name, type), expectedLines.join('\n'));
   });

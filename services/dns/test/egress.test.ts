@@ -12,10 +12,10 @@ import { startUpstream } from './upstream.js';
 
 const world = createRealWorld({ host: 'dns-test' });
 
-function query(name: string): Query {
-  const received = readQuery(encode({ type: 'query', id: 1, questions: [{ type: 'A', name }] }));
-  if (received?.kind !== 'query') throw new Error('no query');
-  return received.query;
+function buildQuery(name: string): Query {
+  const request = readQuery(encode({ type: 'query', id: 1, questions: [{ type: 'A', name }] }));
+  if (request?.kind !== 'query') throw new Error('no query');
+  return request.query;
 }
 
 t.test('with an egress socket, upstream queries go through that socket', async (t) => {
@@ -24,11 +24,11 @@ t.test('with an egress socket, upstream queries go through that socket', async (
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-egress-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   const socketPath = join(folder, 'egress');
-  const queries: string[] = [];
+  const connectRequests: string[] = [];
   // A fake egress proxy: an HTTP CONNECT server on a Unix socket that only allows 127.0.0.1.
   const proxy = createServer();
   proxy.on('connect', ({ url = '', headers }, client) => {
-    queries.push(`${url} ${headers['kubelab-protocol'] ?? 'TCP'}`);
+    connectRequests.push(`${url} ${headers['kubelab-protocol'] ?? 'TCP'}`);
     const [host, port] = url.split(':');
     if (host !== '127.0.0.1') {
       client.end('HTTP/1.1 502 Bad Gateway\r\n\r\n');
@@ -42,10 +42,10 @@ t.test('with an egress socket, upstream queries go through that socket', async (
   await new Promise<void>((resolve) => proxy.listen(socketPath, resolve));
   t.teardown(() => proxy.close());
   const exchange = new NetworkExchange(world, { egressSocket: socketPath });
-  const answer = await exchange.query(upstream.address, query('example.com'), 'udp');
+  const answer = await exchange.query(upstream.address, buildQuery('example.com'), 'udp');
   t.match(decode(answer.message).answers, [{ data: '192.0.2.7' }]);
-  await exchange.query(upstream.address, query('example.com'), 'tcp');
-  t.strictSame(queries, [`127.0.0.1:${upstream.address.port} UDP`, `127.0.0.1:${upstream.address.port} TCP`]);
-  const refusedQuery = exchange.query({ host: '192.0.2.1', port: 53 }, query('example.com'), 'udp');
+  await exchange.query(upstream.address, buildQuery('example.com'), 'tcp');
+  t.strictSame(connectRequests, [`127.0.0.1:${upstream.address.port} UDP`, `127.0.0.1:${upstream.address.port} TCP`]);
+  const refusedQuery = exchange.query({ host: '192.0.2.1', port: 53 }, buildQuery('example.com'), 'udp');
   await t.rejects(refusedQuery, /refused 192\.0\.2\.1: HTTP\/1\.1 502/);
 });

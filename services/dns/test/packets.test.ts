@@ -33,10 +33,10 @@ function encodeQuery(name: string, udpPayloadSize?: number): Buffer {
   });
 }
 
-function query(message: Buffer): Query {
-  const received = readQuery(message);
-  if (received?.kind !== 'query') throw new Error(`no query: ${JSON.stringify(received)}`);
-  return received.query;
+function parseQuery(message: Buffer): Query {
+  const parseResult = readQuery(message);
+  if (parseResult?.kind !== 'query') throw new Error(`no query: ${JSON.stringify(parseResult)}`);
+  return parseResult.query;
 }
 
 type Sections = Pick<Response, 'answers' | 'authorities' | 'additionals'>;
@@ -51,16 +51,16 @@ const buildARecords = (name: string, count: number): ResourceRecord[] =>
 
 /** Encodes a response to `message` with the given records, checks its size, and decodes it again. */
 function roundTrip(message: Buffer, records: Partial<Sections>, bytesMax?: number): DecodedPacket {
-  const parsed = query(message);
+  const parsedQuery = parseQuery(message);
   const response = { rcode: rcodes.noError, isAuthoritative: true, ...noRecords, ...records };
-  const bytes = writeResponse(parsed, response, bytesMax ?? udpLimit(parsed));
-  t.ok(bytes.length <= (bytesMax ?? udpLimit(parsed)));
+  const bytes = writeResponse(parsedQuery, response, bytesMax ?? udpLimit(parsedQuery));
+  t.ok(bytes.length <= (bytesMax ?? udpLimit(parsedQuery)));
   return decode(bytes);
 }
 
 t.test('a DNS response repeats the id, the flags and the question in its original case', async (t) => {
-  const parsed = query(encodeQuery('wEb.Shop.svc.cluster.local'));
-  t.strictSame(parsed.question, { labels: ['web', 'shop', 'svc', 'cluster', 'local'], type: 'A' });
+  const parsedQuery = parseQuery(encodeQuery('wEb.Shop.svc.cluster.local'));
+  t.strictSame(parsedQuery.question, { labels: ['web', 'shop', 'svc', 'cluster', 'local'], type: 'A' });
   const packet = roundTrip(encodeQuery('wEb.Shop.svc.cluster.local'), {
     answers: buildARecords('web.shop.svc.cluster.local', 1),
   });
@@ -82,13 +82,13 @@ t.test(
     ] as const;
     for (const [clientBytesMax, bytes] of cases) {
       const message = encodeQuery(name, clientBytesMax);
-      t.equal(udpLimit(query(message)), bytes);
+      t.equal(udpLimit(parseQuery(message)), bytes);
       const packet = roundTrip(message, { answers: buildARecords(name, 100) });
       t.equal(packet.flag_tc, true);
       const optRecordBytes = clientBytesMax === undefined ? 0 : 11;
       // Subtract the header (12 bytes), the question's name, its type and class (4) and the OPT record.
-      const room = bytes - 12 - (name.length + 2) - 4 - optRecordBytes;
-      t.equal(packet.answers?.length, Math.floor(room / 16), 'each record takes 16 bytes');
+      const availableBytes = bytes - 12 - (name.length + 2) - 4 - optRecordBytes;
+      t.equal(packet.answers?.length, Math.floor(availableBytes / 16), 'each record takes 16 bytes');
     }
     const whole = roundTrip(encodeQuery(name), { answers: buildARecords(name, 100) }, tcpBytesMax);
     t.match(whole, { flag_tc: false });
@@ -152,18 +152,18 @@ t.test('non-requests are ignored, and malformed or unsupported requests get an e
 t.test('a DNS label that contains a dot stays one label', async (t) => {
   const message = encodeQuery('web-shop.svc.cluster.local');
   message[12 + 4] = '.'.charCodeAt(0);
-  t.strictSame(query(message).question.labels, ['web.shop', 'svc', 'cluster', 'local']);
+  t.strictSame(parseQuery(message).question.labels, ['web.shop', 'svc', 'cluster', 'local']);
 });
 
 t.test('random bytes never throw', async () => {
   const validQuery = encodeQuery('web.shop.svc.cluster.local', 1_232);
   const survivesParsing = (message: Buffer) => {
-    const received = readQuery(message);
-    if (received?.kind !== 'query') return true;
-    const name = received.query.question.labels.join('.');
+    const parseResult = readQuery(message);
+    if (parseResult?.kind !== 'query') return true;
+    const name = parseResult.query.question.labels.join('.');
     const records = { ...noRecords, answers: buildARecords(name, 3) };
     const response = { rcode: rcodes.noError, isAuthoritative: true, ...records };
-    return writeResponse(received.query, response, udpLimit(received.query)).length > 0;
+    return writeResponse(parseResult.query, response, udpLimit(parseResult.query)).length > 0;
   };
   fc.assert(fc.property(fc.uint8Array({ maxLength: 600 }), (bytes) => survivesParsing(Buffer.from(bytes))));
   // Also mutate a valid query, so that the parser gets beyond the header.

@@ -24,21 +24,21 @@ class FakeApi {
   readonly slicesByName = new Map<string, EndpointSlice>();
   service: Service | undefined;
   /** The error of the next write. */
-  refuses: ApiError | undefined;
+  nextError: ApiError | undefined;
   readonly #handlers: ((slice: EndpointSlice) => void)[] = [];
   #version = 0;
 
   readonly client = new Client({
     request: async ({ path, body }) => {
-      const error = this.refuses;
-      this.refuses = undefined;
-      if (error !== undefined) return response(error.code, error.status);
+      const error = this.nextError;
+      this.nextError = undefined;
+      if (error !== undefined) return jsonResponse(error.code, error.status);
       const object = JSON.parse(new TextDecoder().decode(body));
       this.#version += 1;
       object.metadata.resourceVersion = String(this.#version);
       if (path.startsWith(slicesPath)) this.writeSlice(object);
       else this.service = object;
-      return response(200, object);
+      return jsonResponse(200, object);
     },
     stream: () => Promise.reject(statusErrors.internal('there are no watches')),
     close: async () => {},
@@ -65,7 +65,7 @@ class FakeApi {
   }
 }
 
-function response(code: number, value: object) {
+function jsonResponse(code: number, value: object) {
   return { code, headers: {}, body: encoder.encode(JSON.stringify(value)) };
 }
 
@@ -172,11 +172,11 @@ t.test('a removed peer is taken out of the endpoints, and a new peer is watched'
 
 t.test('publishing continues after one attempt to create the Service fails', async (t) => {
   const api = new FakeApi();
-  api.refuses = statusErrors.serviceUnavailable('no leader');
+  api.nextError = statusErrors.serviceUnavailable('no leader');
   await startBoth(api);
   t.equal(api.service?.metadata.name, 'kube-dns', 'the second server has created the Service');
   const taken = new FakeApi();
-  taken.refuses = statusErrors.invalid(serviceKind, 'kube-dns', [
+  taken.nextError = statusErrors.invalid(serviceKind, 'kube-dns', [
     fieldErrors.invalid('spec.clusterIPs', '', 'taken'),
   ]);
   await startBoth(taken);

@@ -57,7 +57,7 @@ async function startServer(
 }
 
 /** Encodes a DNS query. `ZONE` in the name stands for `cluster.local`. */
-function query(name: string, type: RecordType = 'A', id = 1): Buffer {
+function encodeQuery(name: string, type: RecordType = 'A', id = 1): Buffer {
   const fullName = name.replace('ZONE', 'cluster.local');
   return encode({ type: 'query', id, flags: RECURSION_DESIRED, questions: [{ type, name: fullName }] });
 }
@@ -98,20 +98,20 @@ const answerDataOf = ({ answers = [] }: DecodedPacket) =>
 
 t.test('cluster names are resolved over UDP and TCP', async (t) => {
   const { address, telemetry } = await startServer(t);
-  const answer = await queryUdp(address, query('web.shop.svc.ZONE'));
+  const answer = await queryUdp(address, encodeQuery('web.shop.svc.ZONE'));
   t.match(answer, { id: 1, flag_aa: true, rcode: 'NOERROR' });
   t.strictSame(answerDataOf(answer), ['10.96.0.20']);
-  const unknownNameResponse = await queryUdp(address, query('webb.shop.svc.ZONE'));
+  const unknownNameResponse = await queryUdp(address, encodeQuery('webb.shop.svc.ZONE'));
   t.match(unknownNameResponse, { rcode: 'NXDOMAIN', answers: { length: 0 }, authorities: [{ type: 'SOA', ttl: 5 }] });
-  const aaaaResponse = await queryUdp(address, query('web.shop.svc.ZONE', 'AAAA'));
+  const aaaaResponse = await queryUdp(address, encodeQuery('web.shop.svc.ZONE', 'AAAA'));
   t.match(aaaaResponse, {
     rcode: 'NOERROR',
     answers: { length: 0 },
     authorities: [{ type: 'SOA', data: { minimum: 5 } }],
   });
   t.equal(telemetry.messages.recent().at(-1)?.key, 'web.shop.svc.cluster.local NODATA');
-  const pipelined = [query('web.shop.svc.ZONE', 'A', 1), query('kube-dns.kube-system.svc.ZONE', 'A', 2)];
-  const tcpResponses = await queryTcp(address, pipelined, 5);
+  const pipelinedQueries = [encodeQuery('web.shop.svc.ZONE', 'A', 1), encodeQuery('kube-dns.kube-system.svc.ZONE', 'A', 2)];
+  const tcpResponses = await queryTcp(address, pipelinedQueries, 5);
   t.strictSame(tcpResponses.flatMap(answerDataOf), ['10.96.0.20', '10.96.0.10'], 'two pipelined queries, sent in pieces');
   t.match(telemetry.messages.recent()[0], {
     from: 'client',
@@ -124,7 +124,7 @@ t.test('cluster names are resolved over UDP and TCP', async (t) => {
 
 t.test('a long DNS response is complete over TCP, and rotates its addresses', async (t) => {
   const { address } = await startServer(t);
-  const message = query('many.shop.svc.ZONE');
+  const message = encodeQuery('many.shop.svc.ZONE');
   t.match(await queryUdp(address, message), { flag_tc: true });
   const answers = await queryTcp(address, Array<Buffer>(8).fill(message));
   for (const answer of answers) t.equal(answer.answers?.length, 100);
@@ -134,17 +134,17 @@ t.test('a long DNS response is complete over TCP, and rotates its addresses', as
 t.test('before objects are loaded, cluster names fail and other names are resolved', async (t) => {
   const upstream = await startUpstream(t, { 'example.com': '192.0.2.7' });
   const { address } = await startServer(t, [upstream.address], () => undefined);
-  t.match(await queryUdp(address, query('web.shop.svc.ZONE')), { rcode: 'SERVFAIL' });
-  t.match(await queryUdp(address, query('20.0.96.10.in-addr.arpa', 'PTR')), { rcode: 'SERVFAIL' });
-  t.strictSame(answerDataOf(await queryUdp(address, query('example.com'))), ['192.0.2.7']);
+  t.match(await queryUdp(address, encodeQuery('web.shop.svc.ZONE')), { rcode: 'SERVFAIL' });
+  t.match(await queryUdp(address, encodeQuery('20.0.96.10.in-addr.arpa', 'PTR')), { rcode: 'SERVFAIL' });
+  t.strictSame(answerDataOf(await queryUdp(address, encodeQuery('example.com'))), ['192.0.2.7']);
 });
 
 t.test('zone transfers are refused, and the DNSSEC OK flag is echoed', async (t) => {
   const { address } = await startServer(t);
   for (const type of ['AXFR', 'IXFR'] as const)
-    t.match(await queryTcp(address, [query('ZONE', type)]), [{ rcode: 'REFUSED' }]);
+    t.match(await queryTcp(address, [encodeQuery('ZONE', type)]), [{ rcode: 'REFUSED' }]);
   // Append an OPT record with the DO (DNSSEC OK) flag, and set the count of additional records to 1.
-  const signed = Buffer.concat([query('web.shop.svc.ZONE'), Buffer.from('00002904d0000080000000', 'hex')]);
+  const signed = Buffer.concat([encodeQuery('web.shop.svc.ZONE'), Buffer.from('00002904d0000080000000', 'hex')]);
   signed.writeUInt16BE(1, 10);
   t.match(await queryUdp(address, signed), { additionals: [{ flag_do: true }] });
 });
@@ -152,36 +152,36 @@ t.test('zone transfers are refused, and the DNSSEC OK flag is echoed', async (t)
 t.test('external names are forwarded and cached, and cluster names are never forwarded', async (t) => {
   const upstream = await startUpstream(t, { 'example.com': '192.0.2.7', 'db.example.com': '192.0.2.8' });
   const { address } = await startServer(t, [upstream.address]);
-  const answer = await queryUdp(address, query('Example.com', 'A', 9));
+  const answer = await queryUdp(address, encodeQuery('Example.com', 'A', 9));
   t.match(answer, { id: 9, questions: [{ name: 'Example.com' }], answers: [{ data: '192.0.2.7' }] });
-  t.strictSame(answerDataOf(await queryUdp(address, query('example.com'))), ['192.0.2.7']);
-  t.match(await queryUdp(address, query('nothing.example.com')), { rcode: 'NXDOMAIN' });
-  await queryUdp(address, query('example.com.shop.svc.ZONE'));
+  t.strictSame(answerDataOf(await queryUdp(address, encodeQuery('example.com'))), ['192.0.2.7']);
+  t.match(await queryUdp(address, encodeQuery('nothing.example.com')), { rcode: 'NXDOMAIN' });
+  await queryUdp(address, encodeQuery('example.com.shop.svc.ZONE'));
   t.strictSame(upstream.queries, ['example.com A', 'nothing.example.com A']);
-  const aliasResponse = await queryUdp(address, query('out.shop.svc.ZONE'));
+  const aliasResponse = await queryUdp(address, encodeQuery('out.shop.svc.ZONE'));
   t.strictSame(answerDataOf(aliasResponse), ['db.example.com', '192.0.2.8'], 'an ExternalName is resolved upstream');
 });
 
 t.test('forwarding handles upstream servers that send forged, refused or damaged responses', async (t) => {
   const forgingUpstream = await startUpstream(t, { 'example.com': '192.0.2.7' }, { wrongFirst: true });
   const { address } = await startServer(t, [forgingUpstream.address]);
-  t.strictSame(answerDataOf(await queryUdp(address, query('example.com'))), ['192.0.2.7'], 'a wrong id is ignored');
-  const refusing = await startUpstream(t, {}, { rcode: 5 });
-  const serverWithFallback = await startServer(t, [refusing.address, forgingUpstream.address]);
+  t.strictSame(answerDataOf(await queryUdp(address, encodeQuery('example.com'))), ['192.0.2.7'], 'a wrong id is ignored');
+  const refusingUpstream = await startUpstream(t, {}, { rcode: 5 });
+  const serverWithFallback = await startServer(t, [refusingUpstream.address, forgingUpstream.address]);
   t.strictSame(
-    answerDataOf(await queryUdp(serverWithFallback.address, query('example.com'))),
+    answerDataOf(await queryUdp(serverWithFallback.address, encodeQuery('example.com'))),
     ['192.0.2.7'],
     'the next upstream server is asked',
   );
-  const withoutFallback = await startServer(t, [refusing.address]);
-  t.match(await queryUdp(withoutFallback.address, query('example.com')), { rcode: 'SERVFAIL' });
-  t.match(await queryUdp((await startServer(t)).address, query('example.com')), { rcode: 'SERVFAIL' }, 'no server');
-  const aliasResponse = await queryUdp(withoutFallback.address, query('out.shop.svc.ZONE'));
+  const withoutFallback = await startServer(t, [refusingUpstream.address]);
+  t.match(await queryUdp(withoutFallback.address, encodeQuery('example.com')), { rcode: 'SERVFAIL' });
+  t.match(await queryUdp((await startServer(t)).address, encodeQuery('example.com')), { rcode: 'SERVFAIL' }, 'no server');
+  const aliasResponse = await queryUdp(withoutFallback.address, encodeQuery('out.shop.svc.ZONE'));
   t.match(aliasResponse, { rcode: 'NOERROR', answers: [{ type: 'CNAME', data: 'db.example.com' }] });
   const damagedUpstream = await startUpstream(t, { 'db.example.com': '192.0.2.8' }, { sendDamagedRecords: true });
   const { address: serverAddress } = await startServer(t, [damagedUpstream.address]);
   t.strictSame(
-    answerDataOf(await queryUdp(serverAddress, query('out.shop.svc.ZONE'))),
+    answerDataOf(await queryUdp(serverAddress, encodeQuery('out.shop.svc.ZONE'))),
     ['db.example.com'],
     'a damaged record',
   );
@@ -191,16 +191,16 @@ t.test('the next upstream server is used if the first is unreachable', async (t)
   const upstream = await startUpstream(t, { 'example.com': '192.0.2.7' });
   // Linux refuses connections to the broadcast address of the loopback interface.
   const { address } = await startServer(t, [{ host: '127.255.255.255', port: 53 }, upstream.address]);
-  t.strictSame(answerDataOf(await queryUdp(address, query('example.com'))), ['192.0.2.7']);
+  t.strictSame(answerDataOf(await queryUdp(address, encodeQuery('example.com'))), ['192.0.2.7']);
 });
 
 t.test('DNS faults affect only the selected names', async (t) => {
   const startWithFault = (fault: DnsFault) =>
     startServer(t, [], () => createClusterObjects(cluster), [{ ...fault, names: ['web'] }]);
-  const message = query('web.shop.svc.ZONE');
+  const message = encodeQuery('web.shop.svc.ZONE');
   const wrong = await startWithFault({ answer: 'wrong' });
   t.strictSame(answerDataOf(await queryUdp(wrong.address, message)), ['127.255.255.254']);
-  t.strictSame(answerDataOf(await queryUdp(wrong.address, query('dual.shop.svc.ZONE'))), ['10.96.0.22']);
+  t.strictSame(answerDataOf(await queryUdp(wrong.address, encodeQuery('dual.shop.svc.ZONE'))), ['10.96.0.22']);
   t.match(await queryUdp((await startWithFault({ answer: 'NXDOMAIN' })).address, message), {
     rcode: 'NXDOMAIN',
   });
@@ -228,7 +228,7 @@ t.test('a connection that cannot be accepted does not affect others', async (t) 
   const { address } = await startServer(t);
   for (const { receiver } of listenCalls())
     if (receiver instanceof Server) receiver.emit('error', new Error('accept EMFILE'));
-  const [answer] = await queryTcp(address, [query('web.shop.svc.ZONE')]);
+  const [answer] = await queryTcp(address, [encodeQuery('web.shop.svc.ZONE')]);
   t.match(answer, { rcode: 'NOERROR' });
 });
 
@@ -242,11 +242,11 @@ t.test('two servers on the same address get different ports', async (t) => {
 t.test('a randomly corrupted DNS query never makes the responder throw', async (t) => {
   const { responder } = await startServer(t);
   const queries = [
-    query('db.shop.svc.ZONE'),
-    query('_http._tcp.db.shop.svc.ZONE', 'SRV'),
-    query('in.shop.svc.ZONE', 'AAAA'),
-    query('3.1.244.10.in-addr.arpa', 'PTR'),
-    query('ZONE', 'NS'),
+    encodeQuery('db.shop.svc.ZONE'),
+    encodeQuery('_http._tcp.db.shop.svc.ZONE', 'SRV'),
+    encodeQuery('in.shop.svc.ZONE', 'AAAA'),
+    encodeQuery('3.1.244.10.in-addr.arpa', 'PTR'),
+    encodeQuery('ZONE', 'NS'),
   ];
   const byteEdits = fc.array(fc.tuple(fc.nat(80), fc.nat(255)), { maxLength: 4 });
   fc.assert(
@@ -266,7 +266,7 @@ t.test('packets that are not queries do not affect other clients', async (t) => 
   const [server] = bindCalls().flatMap(({ receiver }) => (receiver instanceof Socket ? [receiver] : []));
   // Emit a packet from source port 0 as an event, because sending a real one requires root.
   const sender = { address: '127.0.0.1', port: 0, family: 'IPv4', size: 1 };
-  server?.emit('message', query('web.shop.svc.ZONE'), sender);
+  server?.emit('message', encodeQuery('web.shop.svc.ZONE'), sender);
   const socket = createSocket('udp4');
   for (const bytes of [0, 1, 12, 600, 9_000])
     socket.send(Buffer.from(world.random.bytes(bytes)), address.port, address.host);
@@ -276,5 +276,5 @@ t.test('packets that are not queries do not affect other clients', async (t) => 
   stuck.write(Buffer.from([0xff, 0xff, 1]));
   await new Promise((resolve) => stuck.once('close', resolve));
   socket.close();
-  t.strictSame(answerDataOf(await queryUdp(address, query('web.shop.svc.ZONE'))), ['10.96.0.20']);
+  t.strictSame(answerDataOf(await queryUdp(address, encodeQuery('web.shop.svc.ZONE'))), ['10.96.0.20']);
 });

@@ -33,7 +33,7 @@ export async function startUpstream(
   { wrongFirst = false, rcode, sendDamagedRecords = false }: UpstreamFaults = {},
 ): Promise<{ readonly address: Address; readonly queries: readonly string[] }> {
   const queries: string[] = [];
-  const respond = (message: Buffer, forgery: { id?: number; address?: string } = {}): Buffer => {
+  const buildResponse = (message: Buffer, forgery: { id?: number; address?: string } = {}): Buffer => {
     const { id = 0, questions = [] } = decode(message);
     const name = questions[0]?.name ?? '';
     const data = forgery.address ?? addressesByName[name.toLowerCase()];
@@ -54,13 +54,13 @@ export async function startUpstream(
   const { udp, tcp, port } = await listenOnUdpAndTcp();
   udp.on('message', (message, { port, address }) => {
     recordQuery(message);
-    if (wrongFirst) udp.send(respond(message, { id: 1, address: '192.0.2.66' }), port, address);
-    udp.send(respond(message), port, address);
+    if (wrongFirst) udp.send(buildResponse(message, { id: 1, address: '192.0.2.66' }), port, address);
+    udp.send(buildResponse(message), port, address);
   });
   tcp.on('connection', (socket) => {
     const decoder = new FrameDecoder((message) => {
       recordQuery(message);
-      socket.end(encodeFrame(respond(message)));
+      socket.end(encodeFrame(buildResponse(message)));
     });
     socket.on('error', () => socket.destroy());
     socket.on('data', (data) => decoder.add(data));

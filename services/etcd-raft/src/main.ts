@@ -1,6 +1,6 @@
 import { FlagError, runComponent } from '@kubelab/component';
 import type { Address, World } from '@kubelab/world';
-import { periodMs } from '@kubelab/world/duration';
+import { parsePeriodMs } from '@kubelab/world/duration';
 import { startGuardedMember } from './backup/guarded-start.js';
 import type { Backend } from './mvcc/backend.js';
 import { initialClusterTokenDefault } from './server/bootstrap/new-cluster.js';
@@ -139,7 +139,7 @@ function parseSingleAddress(flag: string, addresses: readonly Address[]): Addres
 }
 
 function parseDurationMs(flag: string, text: string): number {
-  const ms = periodMs(text);
+  const ms = parsePeriodMs(text);
   if (ms === undefined || ms <= 0)
     throw new Error(`--${flag} must be a duration such as 10s or 10m, not '${text}'`);
   return ms;

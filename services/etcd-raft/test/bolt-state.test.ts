@@ -47,16 +47,16 @@ function appendHash(database: Buffer): Buffer {
 }
 
 function readOnlyFile(content: Buffer): DiskFile {
-  const refuse = async () => {
+  const rejectWrite = async () => {
     throw new Error('read only');
   };
   return {
     path: 'saved.db',
     size: async () => content.byteLength,
     read: async (position, length) => new Uint8Array(content.subarray(position, position + length)),
-    write: refuse,
-    truncate: refuse,
-    sync: refuse,
+    write: rejectWrite,
+    truncate: rejectWrite,
+    sync: rejectWrite,
     close: async () => undefined,
   };
 }
@@ -83,7 +83,7 @@ async function dumpState({ store, lessor, auth, alarms }: StoreState) {
     compacted: store.compactRevision,
     leases: lessor.ids().map((id) => [lessor.get(id), lessor.keys(id).map(text)]),
     users: auth.users().map((name) => ({ ...auth.user(name), passwordRevision: 0 })),
-    roles: auth.roles().map((name) => auth.role(name)),
+    roles: auth.roleNames().map((name) => auth.getRole(name)),
     auth: [auth.enabled, auth.revision],
     alarms: alarms.list(),
   };
@@ -188,7 +188,7 @@ t.test('writes and compactions do not affect a snapshot that is being read', asy
   const firstChunk = Buffer.from((await chunks.next()).value ?? new Uint8Array(0));
   state.store.compact(state.store.revision);
   commitTxn(state, [put('later', 'x')]);
-  const compaction = state.store.physicallyCompacted();
+  const compaction = state.store.waitForCompaction();
   await nextTurn();
   const { versions } = state.store.counts;
   t.equal(versions, 3_001, 'nothing is freed while the snapshot is read');
@@ -207,7 +207,7 @@ t.test('an abandoned snapshot does not block compaction, whether or not reading 
   commitTxn(state, []);
   await started.chunks.return?.();
   await unstarted.chunks.return?.();
-  await state.store.physicallyCompacted();
+  await state.store.waitForCompaction();
   t.equal(state.store.counts.versions, 1);
   t.strictSame(await unstarted.chunks.next(), { done: true, value: undefined });
 });

@@ -12,10 +12,10 @@ const logBase = { index: 0, term: 0 };
 const makeKibEntries = (firstIndex: number, count: number) =>
   makeEntries(firstIndex, 1, new Array<Uint8Array>(count).fill(Buffer.alloc(1024, 'entry')));
 
-function packedLog(recovered: readonly Entry[]) {
-  const log = new RaftLog(logBase, recovered, recovered.length, recovered.length);
+function createLogFixture(recoveredEntries: readonly Entry[]) {
+  const log = new RaftLog(logBase, recoveredEntries, recoveredEntries.length, recoveredEntries.length);
   let nowMs = 0;
-  const packer = new LogCompressor({ monotonicMs: () => nowMs }, log);
+  const compressor = new LogCompressor({ monotonicMs: () => nowMs }, log);
   /**
    * Appends and applies `addedKib` entries, runs the compressor once, and returns the index of the last
    * compressed entry.
@@ -25,41 +25,41 @@ function packedLog(recovered: readonly Entry[]) {
     log.commit = log.lastIndex;
     log.applied = log.lastIndex;
     nowMs += 250;
-    packer.maybeCompress();
-    return log.packedIndex;
+    compressor.maybeCompress();
+    return log.compressedIndex;
   };
   return { log, appendAndCompress };
 }
 
 t.test('recovered entries are compressed block by block, until none refers to the WAL segment', async (t) => {
-  const recovered = makeKibEntries(1, 1_030);
-  const { log, appendAndCompress } = packedLog(recovered);
+  const recoveredEntries = makeKibEntries(1, 1_030);
+  const { log, appendAndCompress } = createLogFixture(recoveredEntries);
   t.strictSame([0, 0, 0, 0].map(appendAndCompress), [512, 1_024, 1_030, 1_030]);
   const entries = log.entriesBetween(1, log.lastIndex);
-  t.notOk(entries.some(({ data }) => data.buffer === recovered[0]?.data.buffer));
-  t.ok(Buffer.concat(toEncodedRuns(entries)).equals(Buffer.concat(toEncodedRuns(recovered))));
+  t.notOk(entries.some(({ data }) => data.buffer === recoveredEntries[0]?.data.buffer));
+  t.ok(Buffer.concat(toEncodedRuns(entries)).equals(Buffer.concat(toEncodedRuns(recoveredEntries))));
 });
 
 t.test('new entries are compressed once they fill a block, but not under load', async (t) => {
-  const { appendAndCompress } = packedLog([]);
+  const { appendAndCompress } = createLogFixture([]);
   t.strictSame([100, 0, 100, 10].map(appendAndCompress), [0, 0, 0, 200]);
   t.strictSame([300, 300, 0].map(appendAndCompress), [200, 200, 712]);
 });
 
 t.test('a compressed log returns the same results as an uncompressed log', async (t) => {
   const { random } = createSimulation({ seed: 1 }).world('a');
-  const [plain, packed] = [new RaftLog(logBase, [], 0), new RaftLog(logBase, [], 0)] as const;
+  const [plainLog, compressedLog] = [new RaftLog(logBase, [], 0), new RaftLog(logBase, [], 0)] as const;
   const randomBetween = (low: number, high: number) => low + random.int(high - low + 1);
-  let packedSteps = 0;
+  let compressedSteps = 0;
   for (let term = 1; term <= 200; term += 1) {
     const data = Array.from({ length: 4 }, () => new Uint8Array(random.int(20)).fill(random.int(256)));
-    const firstIndex = randomBetween(plain.commit, plain.lastIndex) + 1;
+    const firstIndex = randomBetween(plainLog.commit, plainLog.lastIndex) + 1;
     const entries = makeEntries(firstIndex, term, data).map((entry) =>
       random.int(4) === 0 ? { ...entry, headBytes: 0 } : entry,
     );
-    const appliedIndex = randomBetween(plain.applied, firstIndex + 3);
-    const compactIndex = randomBetween(plain.snapshot.index, appliedIndex);
-    for (const log of [plain, packed]) {
+    const appliedIndex = randomBetween(plainLog.applied, firstIndex + 3);
+    const compactIndex = randomBetween(plainLog.snapshot.index, appliedIndex);
+    for (const log of [plainLog, compressedLog]) {
       log.merge(entries);
       log.commit = appliedIndex;
       log.applied = appliedIndex;
@@ -67,16 +67,16 @@ t.test('a compressed log returns the same results as an uncompressed log', async
       if (term % 50 === 0) log.reset({ index: appliedIndex + 2, term });
     }
     const bytesMax = random.int(100);
-    const bounds = { through: plain.lastIndex, bytesMin: 10, bytesMax };
-    packed.pack(bounds, (parts) => new PackedBytes(Buffer.concat(parts)));
-    if (packed.packedIndex >= packed.firstIndex) packedSteps += 1;
+    const bounds = { through: plainLog.lastIndex, bytesMin: 10, bytesMax };
+    compressedLog.compress(bounds, (parts) => new PackedBytes(Buffer.concat(parts)));
+    if (compressedLog.compressedIndex >= compressedLog.firstIndex) compressedSteps += 1;
     const resultsOf = (log: RaftLog) => {
       const sent = Buffer.concat(toEncodedRuns(log.slice(log.firstIndex, { bytesMax, entriesMax: 8 })));
       return JSON.stringify([log, log.bytes, log.bytesSinceCompaction, log.compactionIndexFor(bytesMax), sent]);
     };
-    t.equal(resultsOf(packed), resultsOf(plain));
+    t.equal(resultsOf(compressedLog), resultsOf(plainLog));
   }
-  t.ok(packedSteps > 100);
+  t.ok(compressedSteps > 100);
 });
 
 t.test('a follower catches up from compressed entries', async (t) => {

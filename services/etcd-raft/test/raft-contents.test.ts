@@ -50,10 +50,10 @@ t.test('a snapshot shows its term, index and size, and none of its bytes', async
     identity: { commonName: 'a', organizations: [membersGroup] },
   };
   const address = { host: 'b', port: 1 };
-  const received: Uint8Array[] = [];
+  const receivedChunks: Uint8Array[] = [];
   const sink = {
     offset: 0,
-    write: async (piece: Uint8Array) => void received.push(piece),
+    write: async (chunk: Uint8Array) => void receivedChunks.push(chunk),
     finish: async () => {},
     abort: async () => {},
   };
@@ -70,7 +70,7 @@ t.test('a snapshot shows its term, index and size, and none of its bytes', async
   });
   await simulation.run({ untilMs: 1_000 });
   await Promise.all([serving, sending]);
-  t.strictSame(Buffer.concat(received), secret);
+  t.strictSame(Buffer.concat(receivedChunks), secret);
   t.strictSame(
     contents.filter((content) => content !== undefined),
     [{ body }],

@@ -16,18 +16,18 @@ const appendMessage = (prevIndex: number, prevTerm: number, entries: Entry[] = [
  * Member b in term 2, with the log 1@1 2@2 3@2 (index@term) and no known leader. Once it has a leader, its
  * election timeout is 15 ticks.
  */
-function restarted(config: Partial<RaftConfig> = {}): Raft {
+function restartMember(config: Partial<RaftConfig> = {}): Raft {
   const hardState = { term: 2, votedFor: undefined, commit: 0 };
   return createMember('b', { hardState, entries: entriesWithTerms(1, 2, 2), config: { random: () => 0.5, ...config } });
 }
 
 function createFollower(config: Partial<RaftConfig> = {}): Raft {
-  const raft = restarted(config);
+  const raft = restartMember(config);
   receive(raft, 'a', heartbeat);
   return raft;
 }
 
-function preCandidate(): Raft {
+function createPreCandidate(): Raft {
   const raft = createFollower();
   tick(raft, 15);
   return raft;
@@ -47,11 +47,11 @@ t.test('votes and pre-votes compare the last term first, then the length (5.4.1)
     [1, 3, 'granted'],
   ] as const) {
     const request = { lastIndex, lastTerm, term: 4 };
-    t.strictSame(receive(restarted(), 'c', { ...vote, ...request }), [
+    t.strictSame(receive(restartMember(), 'c', { ...vote, ...request }), [
       `b -> c requestVoteReply term=4 ${response}`,
     ]);
     const term = response === 'granted' ? 4 : 2;
-    t.strictSame(receive(restarted(), 'c', { ...preVote, ...request }), [
+    t.strictSame(receive(restartMember(), 'c', { ...preVote, ...request }), [
       `b -> c preVoteReply term=${term} ${response}`,
     ]);
   }
@@ -75,7 +75,7 @@ const cases: [title: string, start: () => Raft, MessageBody, state: string, repl
   ],
   [
     'a pre-vote for the current term is refused',
-    restarted,
+    restartMember,
     preVote,
     'follower 2',
     'preVoteReply term=2 refused',
@@ -89,9 +89,9 @@ const cases: [title: string, start: () => Raft, MessageBody, state: string, repl
   ],
   ['a candidate has voted for itself', createCandidate, vote, 'candidate 3', 'requestVoteReply term=3 refused'],
   ['a candidate follows the winner', createCandidate, heartbeat, 'follower 3 c', 'heartbeatReply term=3 round=1'],
-  ['an old request for votes is ignored', restarted, { ...vote, term: 1 }, 'follower 2'],
+  ['an old request for votes is ignored', restartMember, { ...vote, term: 1 }, 'follower 2'],
   ['a follower stays with a live leader', createFollower, { ...vote, term: 3 }, 'follower 2 a'],
-  ['a commit names the leader', restarted, { type: 'commit', commit: 1 }, 'follower 2 c'],
+  ['a commit names the leader', restartMember, { type: 'commit', commit: 1 }, 'follower 2 c'],
   ['a pre-vote does not count as a vote', createCandidate, { type: 'preVoteReply', granted: true }, 'candidate 3'],
   [
     'a pre-vote for the next term does not count as a vote',
@@ -101,19 +101,19 @@ const cases: [title: string, start: () => Raft, MessageBody, state: string, repl
   ],
   [
     'a vote does not count as a pre-vote',
-    preCandidate,
+    createPreCandidate,
     { type: 'requestVoteReply', granted: true },
     'preCandidate 2',
   ],
   [
     'a pre-vote counts for one term',
-    preCandidate,
+    createPreCandidate,
     { type: 'preVoteReply', granted: true, term: 4 },
     'preCandidate 2',
   ],
   [
     'a refusal brings a newer term',
-    preCandidate,
+    createPreCandidate,
     { type: 'preVoteReply', granted: false, term: 7 },
     'follower 7',
   ],
@@ -128,7 +128,7 @@ for (const [title, setUp, message, state, reply] of cases)
   });
 
 t.test('only a granted vote is stored and restarts the election timer (figure 2)', async (t) => {
-  const raft = restarted({ electsEarly: false });
+  const raft = restartMember({ electsEarly: false });
   tick(raft, 5);
   receive(raft, 'a', { ...vote, lastIndex: 2 });
   t.strictSame([raft.hardState.votedFor, raft.ticksUntilDue], [undefined, 10]);
@@ -141,7 +141,7 @@ t.test('only a granted vote is stored and restarts the election timer (figure 2)
 });
 
 t.test('a member grants no vote for one election timeout after possible contact with a leader', async (t) => {
-  for (const raft of [createFollower(), restarted({ leaseMs: 900 })]) {
+  for (const raft of [createFollower(), restartMember({ leaseMs: 900 })]) {
     tick(raft, 9);
     t.strictSame(receive(raft, 'c', { ...preVote, term: 3 }), []);
     tick(raft, 1);
@@ -157,11 +157,11 @@ t.test('elections are repeated early, unless leases or the configuration forbid 
       t.strictSame([tick(raft, ticks - 1).length, tick(raft, 1).length], [0, 2]);
       return ticks;
     });
-  t.strictSame(timeoutsOf(restarted()), [2, 2]);
+  t.strictSame(timeoutsOf(restartMember()), [2, 2]);
   t.strictSame(timeoutsOf(createFollower()), [15, 5]);
   t.strictSame(timeoutsOf(createFollower({ leaseMs: 900 })), [15, 15]);
-  t.strictSame(timeoutsOf(restarted({ electsEarly: false })), [15, 15]);
-  const voter = restarted();
+  t.strictSame(timeoutsOf(restartMember({ electsEarly: false })), [15, 15]);
+  const voter = restartMember();
   receive(voter, 'c', { ...vote, term: 3 });
   t.strictSame(timeoutsOf(voter), [5, 5], 'the timeout is longer after a vote, to allow for disk writes');
   receive(voter, 'c', heartbeat);
@@ -241,7 +241,7 @@ t.test('while a snapshot is restored, a member neither writes, applies nor campa
     t.strictSame(receive(raft, 'c', message), []);
   t.strictSame([tick(raft, 15), raft.log.commit, raft.ticksUntilDue], [[], 1, 10]);
   const configuration = votersOf(...memberIds, 'd');
-  raft.restored({ index: 9, term: 3, configuration });
+  raft.finishRestore({ index: 9, term: 3, configuration });
   t.strictSame([raft.hasReady(true), raft.configuration, raft.ticksUntilDue], [false, configuration, 1]);
   raft.onSnapshotOffer('c', 3);
   raft.acknowledgeSnapshot(9);
@@ -249,7 +249,7 @@ t.test('while a snapshot is restored, a member neither writes, applies nor campa
 });
 
 t.test('a member without a leader refuses reads and transfers, and sends nothing', async (t) => {
-  const raft = restarted();
+  const raft = restartMember();
   raft.acknowledgeSnapshot(3);
   t.strictSame(
     [raft.readIndex(1), raft.transferLeadership('a'), raft.canCommitWithout('a')],

@@ -14,11 +14,11 @@ const acknowledge = (raft: Raft, from: string, matchIndex: number) =>
  * The leader of term 1, with the voters b and c and the learner d. The members in `responding` have
  * acknowledged the leader's first entry.
  */
-function createLeader(responding = 'bcd', config: Partial<RaftConfig> = {}): Raft {
+function createLeader(responsiveIds = 'bcd', config: Partial<RaftConfig> = {}): Raft {
   const raft = createMember('a', { config, configuration: withLearner });
   receive(raft, 'b', { type: 'timeoutNow' });
   receive(raft, 'b', { type: 'requestVoteReply', granted: true });
-  for (const from of responding) acknowledge(raft, from, 1);
+  for (const from of responsiveIds) acknowledge(raft, from, 1);
   return raft;
 }
 
@@ -48,11 +48,11 @@ t.test('a membership change is refused if members needed for the new quorum do n
     ['b', 'remove', 'c', true],
     ['bd', 'remove', 'd', true],
   ];
-  for (const [responding, type, id, isAccepted] of cases)
+  for (const [responsiveIds, type, id, isAccepted] of cases)
     t.strictSame(
-      proposeChange(createLeader(responding), { type, id }),
+      proposeChange(createLeader(responsiveIds), { type, id }),
       isAccepted ? { first: 2, term: 1 } : 'unhealthy',
-      `${type} ${id} with ${responding}`,
+      `${type} ${id} with ${responsiveIds}`,
     );
   const addVoterE = { type: 'addVoter', id: 'e' } as const;
   t.match(
@@ -140,7 +140,7 @@ t.test('heartbeats request replies twice per election timeout, or every time if 
 t.test('a commit can omit a follower if enough other voters are at least as up to date', async (t) => {
   const sparesOf = (raft: Raft) => [...'abcd'].filter((id) => raft.canCommitWithout(id)).join('');
   t.strictSame(
-    ['bcd', 'b', 'c', 'd'].map((responding) => sparesOf(createLeader(responding))),
+    ['bcd', 'b', 'c', 'd'].map((responsiveIds) => sparesOf(createLeader(responsiveIds))),
     ['cd', 'cd', 'bd', 'cd'],
   );
   const raft = createLeader();
@@ -201,12 +201,12 @@ t.test('a follower gets one snapshot at a time, and none while it is unresponsiv
     action();
     return processReady(raft).snapshotsWanted;
   };
-  const reply = () => raft.step({ type: 'heartbeatReply', from: 'c', to: 'a', term: 1, round: 0 });
+  const replyToHeartbeat = () => raft.step({ type: 'heartbeatReply', from: 'c', to: 'a', term: 1, round: 0 });
   raft.log.compact(1);
-  t.strictSame([snapshotsAfter(reply), snapshotsAfter(reply)], [['c'], []]);
+  t.strictSame([snapshotsAfter(replyToHeartbeat), snapshotsAfter(replyToHeartbeat)], [['c'], []]);
   raft.snapshotSent('b', 1);
   raft.snapshotSent('c', undefined);
   t.strictSame(sentBy(raft), []);
   tick(raft, 10);
-  t.strictSame([snapshotsAfter(() => raft.append([bytes('x')])), snapshotsAfter(reply)], [[], ['c']]);
+  t.strictSame([snapshotsAfter(() => raft.append([bytes('x')])), snapshotsAfter(replyToHeartbeat)], [[], ['c']]);
 });

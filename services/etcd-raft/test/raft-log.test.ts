@@ -8,14 +8,14 @@ import { entriesWithTerms, makeEntry } from './raft-group.js';
 const emptyBase = { index: 0, term: 0 };
 
 t.test('a conflict removes the rest of the log, and a late message removes nothing (figure 2)', async (t) => {
-  for (const [received, expected] of [
+  for (const [receivedTerms, expected] of [
     [[1, 1], { terms: '1,1,2', firstNew: 4, stable: 3, bytes: 6 }],
     [[1, 1, 2, 2], { terms: '1,1,2,2', firstNew: 4, stable: 3, bytes: 8 }],
     [[1, 1, 3], { terms: '1,1,3', firstNew: 3, stable: 2, bytes: 6 }],
     [[1, 3], { terms: '1,3', firstNew: 2, stable: 1, bytes: 4 }],
   ] as const) {
     const log = new RaftLog(emptyBase, entriesWithTerms(1, 1, 2), 1);
-    const firstNew = log.merge(entriesWithTerms(...received));
+    const firstNew = log.merge(entriesWithTerms(...receivedTerms));
     const terms = log
       .entriesBetween(1, log.lastIndex)
       .map(({ term }) => term)

@@ -61,7 +61,7 @@ t.test('in a joint configuration, decisions need both majorities', async (t) => 
   t.equal(quorum.voteOutcome(votes('a', 'de')), 'lost');
   const matchIndexes: Record<string, number> = { a: 9, b: 5, c: 1, d: 7, e: 2, l: 9 };
   t.equal(
-    quorum.reached((id) => matchIndexes[id] ?? 0),
+    quorum.majorityValue((id) => matchIndexes[id] ?? 0),
     5,
   );
 });

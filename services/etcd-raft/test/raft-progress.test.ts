@@ -6,39 +6,39 @@ import { raftLimits } from '../src/raft/types.js';
  * Creates a Raft leader's `Progress` for a follower that has acknowledged entry 5. `messageCount` more
  * AppendEntries, with one entry each, are in flight.
  */
-function replicating(messageCount: number, bytes = 1): Progress {
+function createProgress(messageCount: number, bytes = 1): Progress {
   const progress = new Progress(6, true);
   progress.recordAck(5);
   for (let count = 0; count < messageCount; count += 1) progress.sent(progress.next, 1, bytes);
   return progress;
 }
-const stateOf = ({ state, match, next, inflight, paused }: Progress) =>
-  `${state} match=${match} next=${next} inflight=${inflight}${paused ? ' paused' : ''}`;
+const stateOf = ({ state, match, next, inflight, isPaused }: Progress) =>
+  `${state} match=${match} next=${next} inflight=${inflight}${isPaused ? ' paused' : ''}`;
 
 t.test('a full in-flight window pauses replication until the follower replies', async (t) => {
   for (const [messageCount, bytes] of [
     [raftLimits.inflightMessagesMax, 1],
     [4, raftLimits.inflightBytesMax / 4],
   ] as const) {
-    const progress = replicating(messageCount, bytes);
-    t.ok(progress.paused);
+    const progress = createProgress(messageCount, bytes);
+    t.ok(progress.isPaused);
     progress.recordAck(6);
-    t.notOk(progress.paused);
+    t.notOk(progress.isPaused);
     progress.sent(progress.next, 1, bytes);
     progress.recordHeartbeatAck();
     progress.recordHeartbeatAck();
-    t.strictSame([progress.paused, progress.inflight], [false, messageCount - 1], 'room for one message');
+    t.strictSame([progress.isPaused, progress.inflight], [false, messageCount - 1], 'room for one message');
     progress.sent(progress.next, 1, bytes);
-    progress.rejected(9, 6);
+    progress.recordRejection(9, 6);
     progress.recordAck(6);
     t.equal(stateOf(progress), 'replicate match=6 next=7 inflight=0', 'a rejection empties the window');
   }
 });
 
 t.test('late replies and empty messages change nothing', async (t) => {
-  const progress = replicating(2);
+  const progress = createProgress(2);
   t.strictSame([progress.recordAck(4), progress.recordAck(5)], [false, false]);
-  progress.rejected(5, 1);
+  progress.recordRejection(5, 1);
   progress.sent(7, 0, 0);
   t.equal(stateOf(progress), 'replicate match=5 next=8 inflight=2');
   progress.recordAck(8);
@@ -46,22 +46,22 @@ t.test('late replies and empty messages change nothing', async (t) => {
 });
 
 t.test("a rejected probe is retried at the follower's hint, but never before the match index", async (t) => {
-  for (const [rejected, hintIndex, expected] of [
+  for (const [rejectedIndex, hintIndex, expected] of [
     [9, 6, 'next=7 inflight=0'],
     [9, 2, 'next=6 inflight=0'],
     [9, 20, 'next=9 inflight=0'],
     [8, 6, 'next=10 inflight=1 paused'],
   ] as const) {
-    const progress = replicating(0);
+    const progress = createProgress(0);
     progress.becomeProbe(10);
     progress.sent(10, 1, 1);
-    progress.rejected(rejected, hintIndex);
+    progress.recordRejection(rejectedIndex, hintIndex);
     t.equal(stateOf(progress), `probe match=5 ${expected}`);
   }
 });
 
 t.test('during a snapshot, only a new acknowledgement resumes replication', async (t) => {
-  const progress = replicating(1);
+  const progress = createProgress(1);
   progress.becomeSnapshot();
   progress.recordHeartbeatAck();
   progress.recordAck(5);
@@ -72,9 +72,9 @@ t.test('during a snapshot, only a new acknowledgement resumes replication', asyn
 
 t.test('a follower is active from its first acknowledgement until it misses a quorum check', async (t) => {
   t.notOk(new Progress(1, true).isResponsive);
-  const progress = replicating(0);
+  const progress = createProgress(0);
   for (const expected of [true, true, false]) {
     t.equal(progress.isResponsive, expected);
-    progress.quorumChecked();
+    progress.resetActivity();
   }
 });

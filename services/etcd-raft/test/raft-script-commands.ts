@@ -42,10 +42,10 @@ const commands: Readonly<Record<string, Command>> = {
     if (hops === undefined && !group.isNetworkIdle) throw new Error(`messages are in flight after ${hopsMax} hops`);
   },
   partition(group, ids) {
-    group.partitioned = ids;
+    group.partitionedIds = ids;
   },
   heal(group) {
-    group.partitioned = [];
+    group.partitionedIds = [];
   },
   propose(group, [id = '', ...values]) {
     group.applyInput(id, (raft) => printRefusal(group, raft.append(values.map(bytes))));

@@ -18,7 +18,7 @@ interface SnapshotMessage {
 export class ScriptGroup {
   readonly rafts: Raft[] = [];
   /** Members that are cut off from the rest. They still reach each other. */
-  partitioned: readonly string[] = [];
+  partitionedIds: readonly string[] = [];
   #inFlightMessages: (RaftMessage | SnapshotMessage)[] = [];
   #output: string[] = [];
 
@@ -50,7 +50,7 @@ export class ScriptGroup {
   /** Delivers the messages that are in flight. The replies stay in flight. */
   deliverHop(): void {
     for (const message of this.#inFlightMessages.splice(0)) {
-      const isLost = this.partitioned.includes(message.from) !== this.partitioned.includes(message.to);
+      const isLost = this.partitionedIds.includes(message.from) !== this.partitionedIds.includes(message.to);
       const text = message.type === 'snapshot' ? describeSnapshot(message) : describeMessage(message);
       this.print(isLost ? `${text} (lost)` : text);
       if (message.type === 'snapshot') this.#deliverSnapshot(message, isLost);
@@ -65,7 +65,7 @@ export class ScriptGroup {
       if (isLost || !raft.onSnapshotOffer(from, term)) return;
       if (metadata.index > raft.log.commit) {
         raft.beginRestore();
-        raft.restored(metadata);
+        raft.finishRestore(metadata);
       }
       raft.acknowledgeSnapshot(raft.log.commit);
       receivedIndex = metadata.index;

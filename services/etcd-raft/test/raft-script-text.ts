@@ -7,8 +7,8 @@ import type { Entry, RaftMessage } from '../src/raft/types.js';
  * index 3 with term 2. raft-scripts/README.md explains the notation.
  */
 
-const position = (index: number, term: number) => `${index}@${term}`;
-const formatPositions = (entries: readonly Entry[]) => entries.map(({ index, term }) => position(index, term));
+const formatPosition = (index: number, term: number) => `${index}@${term}`;
+const formatPositions = (entries: readonly Entry[]) => entries.map(({ index, term }) => formatPosition(index, term));
 
 export function describeMessage(message: RaftMessage): string {
   const { from, to, type, term } = message;
@@ -18,20 +18,20 @@ export function describeMessage(message: RaftMessage): string {
 function formatFields(message: RaftMessage): string {
   switch (message.type) {
     case 'preVote':
-      return `last=${position(message.lastIndex, message.lastTerm)}`;
+      return `last=${formatPosition(message.lastIndex, message.lastTerm)}`;
     case 'requestVote':
-      return `last=${position(message.lastIndex, message.lastTerm)}${message.transfer ? ' transfer' : ''}`;
+      return `last=${formatPosition(message.lastIndex, message.lastTerm)}${message.transfer ? ' transfer' : ''}`;
     case 'preVoteReply':
     case 'requestVoteReply':
       return message.granted ? 'granted' : 'refused';
     case 'appendEntries': {
       const { prevIndex, prevTerm, entries, commit } = message;
-      return `prev=${position(prevIndex, prevTerm)} [${formatPositions(entries).join(' ')}] commit=${commit}`;
+      return `prev=${formatPosition(prevIndex, prevTerm)} [${formatPositions(entries).join(' ')}] commit=${commit}`;
     }
     case 'appendReply':
       return message.ok
         ? `match=${message.matchIndex}`
-        : `rejected=${message.rejectedIndex} hint=${position(message.hintIndex, message.hintTerm)}`;
+        : `rejected=${message.rejectedIndex} hint=${formatPosition(message.hintIndex, message.hintTerm)}`;
     case 'heartbeat':
       return `commit=${message.commit} round=${message.round}`;
     case 'heartbeatReply':
@@ -54,7 +54,7 @@ function formatFields(message: RaftMessage): string {
  * scripts print the parts that changed.
  */
 export function describeState({ role, term, log, configuration }: Raft): string[] {
-  const snapshot = log.snapshot.index === 0 ? [] : [`..${position(log.snapshot.index, log.snapshot.term)}`];
+  const snapshot = log.snapshot.index === 0 ? [] : [`..${formatPosition(log.snapshot.index, log.snapshot.term)}`];
   const entries = formatPositions(log.entriesBetween(log.firstIndex, log.lastIndex));
   return [
     `${role} term=${term}`,

@@ -17,22 +17,22 @@ t.test('a partition after a member has crashed is not reported as another crash'
   transport.onRefused(() => {
     crashReports += 1;
   });
-  const reportsWithin = async (durationMs: number) => {
+  const countCrashReports = async (durationMs: number) => {
     crashReports = 0;
     await simulation.run({ untilMs: simulation.nowMs + durationMs });
     return crashReports;
   };
   transport.setPeers(new Map([['b', { name: 'b', address }]]));
-  t.ok((await reportsWithin(2_000)) > 1, 'each refused connection is reported while b is not listening');
+  t.ok((await countCrashReports(2_000)) > 1, 'each refused connection is reported while b is not listening');
   const serving = serveWire(createContext('b'), { address, tls, services: [] });
-  t.equal(await reportsWithin(5_000), 0);
+  t.equal(await countCrashReports(5_000), 0);
   await serving;
   simulation.crash('b');
   simulation.network.setFaults('a', 'b', { blocked: true });
   t.equal(
-    await reportsWithin(4_000),
+    await countCrashReports(4_000),
     1,
     'a crash is reported once if reconnecting times out, as with a killed container',
   );
-  t.equal(await reportsWithin(20_000), 0);
+  t.equal(await countCrashReports(20_000), 0);
 });

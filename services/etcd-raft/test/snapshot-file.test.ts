@@ -15,9 +15,9 @@ t.test(
     const store = () => new SnapshotStore(world.disk, '/snapshots', silentTelemetry(world, 'test', 'a').log);
     const chunksPerAttempt: string[][] = [];
     const recordChunks = async (chunks: AsyncIterable<Uint8Array>) => {
-      const received: string[] = [];
-      chunksPerAttempt.push(received);
-      for await (const chunk of chunks) received.push(text(chunk));
+      const receivedChunks: string[] = [];
+      chunksPerAttempt.push(receivedChunks);
+      for await (const chunk of chunks) receivedChunks.push(text(chunk));
     };
     const work = async () => {
       const written = store();
@@ -39,11 +39,11 @@ t.test(
       const bytes = Buffer.from(await world.disk.readFile(path));
       await file.write(bytes.indexOf('two'), [Buffer.from('owt')]);
       chunksPerAttempt.length = 0;
-      const restarted = store();
-      t.equal((await restarted.load(recordChunks))?.metadata.index, 10);
+      const restartedStore = store();
+      t.equal((await restartedStore.load(recordChunks))?.metadata.index, 10);
       t.strictSame(chunksPerAttempt, [['one of 20'], ['one of 10', 'two of 10']]);
-      t.equal(restarted.latest?.metadata.index, 10);
-      t.equal((await restarted.findNewestIntact())?.metadata.index, 10);
+      t.equal(restartedStore.latest?.metadata.index, 10);
+      t.equal((await restartedStore.findNewestIntact())?.metadata.index, 10);
     };
     let isDone = false;
     const completion = work().finally(() => {

@@ -191,12 +191,12 @@ t.test('a log of another format is refused with instructions', async (t) => {
     const file = await world.disk.open(segment);
     await file.truncate(firstFrameBytes);
     await file.close();
-    const plain = Buffer.from(bytes.subarray(24, firstFrameBytes));
-    plain[0] = 1;
+    const payload = Buffer.from(bytes.subarray(24, firstFrameBytes));
+    payload[0] = 1;
     const header = Buffer.from(bytes.subarray(0, 24));
-    header.writeUInt32LE(crc32(plain), 16);
+    header.writeUInt32LE(crc32(payload), 16);
     header.writeUInt32LE(crc32(header.subarray(0, 20)), 20);
-    await world.disk.writeFileAtomic(segment, Buffer.concat([header, plain]));
+    await world.disk.writeFileAtomic(segment, Buffer.concat([header, payload]));
     return openWal(world);
   });
   await t.rejects(openAttempt, /format 1.*Start the version that wrote it/);

@@ -47,7 +47,7 @@ export interface Reader {
  * Creates the `Reader` for an authenticated peer. `impersonation` is the user that the dashboard server impersonates, if
  * any.
  */
-export function readerOf(api: ApiTransport, peer: Identity, impersonation: unknown): Reader {
+export function createReader(api: ApiTransport, peer: Identity, impersonation: unknown): Reader {
   const { commonName: user, organizations } = impersonation === undefined ? peer : resolveImpersonation(peer, impersonation);
   const isOperator = organizations.includes(groups.operators);
   const verdicts = new Map<string, Promise<boolean>>();

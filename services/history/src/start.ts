@@ -18,7 +18,7 @@ import { dialSources } from './collect/source.js';
 import { recordIncidents } from './incidents/recorder.js';
 import { recordLogs } from './logs/recorder.js';
 import { recordMessages } from './messages/recorder.js';
-import { readerOf } from './reader.js';
+import { createReader } from './reader.js';
 import type { Recorder, RecorderContext } from './recorder.js';
 import { recordServices } from './services/recorder.js';
 import { ObservedSockets } from './sockets/observed-sockets.js';
@@ -34,7 +34,7 @@ const tidyEveryMs = 60_000;
  * The recorders that need only the shared context. Each recorder claims a fraction of the disk budget, and
  * all fractions must add up to less than 1 (docs/tasks/logs.md).
  */
-const recorders = [recordLogs, recordDecisions, recordUsage, recordSockets, recordMessages];
+const recorderFactories = [recordLogs, recordDecisions, recordUsage, recordSockets, recordMessages];
 
 export interface HistoryConfig extends ComponentConfig {
   /** The internal RPC addresses of all other components, and of the supervisor if there is one. */
@@ -82,7 +82,7 @@ async function start(world: World, config: HistoryConfig): Promise<RunningCompon
   };
   const started: Recorder[] = [recordStatus(context)];
   started.push(await recordIncidents(context, started));
-  for (const startRecorder of recorders) started.push(await startRecorder(context));
+  for (const startRecorder of recorderFactories) started.push(await startRecorder(context));
   const api = connectApiserver(wire, { addresses: config.apiservers, tls });
   const changeRecorder = await recordChanges(context);
   started.push(changeRecorder, await recordServices(context, api, changeRecorder.changes));
@@ -102,7 +102,7 @@ async function start(world: World, config: HistoryConfig): Promise<RunningCompon
   };
   return {
     address: server.address,
-    role: () => (folder.problem === undefined ? 'serving' : 'not storing'),
+    role: () => (folder.writeError === undefined ? 'serving' : 'not storing'),
     ready: () => true,
     stop: () => {
       stopped ??= shutDown();
@@ -117,7 +117,7 @@ function createHistoryService(api: ApiTransport, started: readonly Recorder[]): 
   for (const [name, method] of started.flatMap(({ methods }) => Object.entries(methods)))
     unary[`history.${name}`] = async ({ head }, { peer, signal }) => {
       const fields = isObject(head) ? head : {};
-      const response = await method({ fields, reader: readerOf(api, peer, fields.as), signal });
+      const response = await method({ fields, reader: createReader(api, peer, fields.as), signal });
       return { head: {}, payload: Buffer.from(JSON.stringify(response)) };
     };
   return { unary };
@@ -140,7 +140,7 @@ function recordStatus({ folder, gaps, sources, telemetry: { metrics } }: Recorde
           parts: folder.status(),
           gaps: await gaps.find(),
           unreached: sources.list().flatMap(({ name, client }) => (client.connected ? [] : [name])),
-          problem: folder.problem,
+          problem: folder.writeError,
         };
       },
     },

@@ -8,24 +8,24 @@ import t from 'tap';
 import { atSecond, components, incidentReports, stall, createStep } from './evidence.js';
 import { traffic } from './traffic.js';
 
-const primary = { timeMs: atSecond(-100), pods: ['default/db-0'], nodes: ['node-1'] };
+const primaryBackend = { timeMs: atSecond(-100), pods: ['default/db-0'], nodes: ['node-1'] };
 const dbService = (overrides: Partial<ServiceAvailability> = {}): ServiceAvailability[] => [
   {
     service: 'default/db',
     endpoints: [{ timeMs: atSecond(-100), ready: 1 }],
-    backends: [primary],
+    backends: [primaryBackend],
     connections: [],
     ...overrides,
   },
 ];
 /** The step with which a component reports that it was paused from second 0 to 8. */
-const pause = (name: string) => [createStep(0, name, 'component.stalled', { untilMs: atSecond(8) })];
+const pauseSteps = (name: string) => [createStep(0, name, 'component.stalled', { untilMs: atSecond(8) })];
 /** An injected fault that lasts from second 0 to 30. */
 const faultSteps = (overrides: Partial<StepRecord>) => [
   createStep(0, 'chaos-0', 'fault.injected', { subject: 'fault/f1', ...overrides }),
   createStep(30, 'chaos-0', 'fault.healed', { subject: 'fault/f1' }),
 ];
-const apiOutage = [...pause('etcd-raft-0'), ...stall(0, 8)];
+const apiOutage = [...pauseSteps('etcd-raft-0'), ...stall(0, 8)];
 
 /** Returns the first incident, with its timelines as `STATE SECONDS`. */
 function firstReport(...input: Parameters<typeof incidentReports>) {
@@ -72,7 +72,7 @@ t.test('each port has its own states', async (t) => {
 
 t.test('a recovery is only presumed until a successful connection is observed', async (t) => {
   const stalls = traffic(0, 30, { method: 'sockets', failed: 1 });
-  const partition = faultSteps({ pods: primary.pods });
+  const partition = faultSteps({ pods: primaryBackend.pods });
   t.match(firstReport(partition, dbService({ observations: stalls })), {
     noticed: /^Service db was down for 30\.0 s: TCP connections stalled\./,
     outcome: /^presumed recovered after 30\.0 s: no successful connection/,
@@ -84,7 +84,7 @@ t.test('a recovery is only presumed until a successful connection is observed', 
 });
 
 t.test('a paused load balancer makes published Services unreachable', async (t) => {
-  const { noticed, statesOf } = firstReport(pause('load-balancer-0'), dbService({ connections: traffic(-5, 20) }), {
+  const { noticed, statesOf } = firstReport(pauseSteps('load-balancer-0'), dbService({ connections: traffic(-5, 20) }), {
     components: [...components, 'load-balancer-0'],
   });
   t.match(noticed, /^Published Services were unreachable for 8\.0 s\./);
@@ -105,20 +105,20 @@ t.test('a disconnected load balancer is assumed to fail midway through the possi
 
 t.test('a frozen pod is down, although the kernel accepts its connections', async (t) => {
   const service = dbService({ connections: traffic(-5, 40) });
-  t.match(firstReport(pause('node-1'), service).noticed, /^Service db was down for 8\.0 s.* through node-1 hung/);
+  t.match(firstReport(pauseSteps('node-1'), service).noticed, /^Service db was down for 8\.0 s.* through node-1 hung/);
   t.match(
-    firstReport(faultSteps({ pods: primary.pods, sendsSignals: true }), service).noticed,
+    firstReport(faultSteps({ pods: primaryBackend.pods, sendsSignals: true }), service).noticed,
     /^Service db was down for 30/,
   );
   const command = createStep(0, 'supervisor', 'command.given', { subject: 'command/pause', targets: ['node-1'] });
   t.notMatch(
-    firstReport([command, ...pause('node-1')], service).noticed,
+    firstReport([command, ...pauseSteps('node-1')], service).noticed,
     /down|hung/,
     'only the kubelet is paused',
   );
   const serving = dbService({ observations: traffic(-5, 40, { method: 'sockets' }) });
   t.notMatch(
-    firstReport(pause('node-1'), serving).noticed,
+    firstReport(pauseSteps('node-1'), serving).noticed,
     'was down',
     'received data proves that the pod was not frozen',
   );
@@ -126,15 +126,15 @@ t.test('a frozen pod is down, although the kernel accepts its connections', asyn
 
 t.test('the outage of a primary lasts from the loss of its node until the switchover', async (t) => {
   const kill = { subject: 'command/kill', targets: ['node-1'], includesPods: true };
-  const backends = [primary, { timeMs: atSecond(27), pods: ['default/db-1'], nodes: ['node-2'] }];
+  const backends = [primaryBackend, { timeMs: atSecond(27), pods: ['default/db-1'], nodes: ['node-2'] }];
   const { noticed, notes, steps } = firstReport([createStep(0, 'supervisor', 'command.given', kill)], dbService({ backends }));
   t.match(noticed, /^Service db was down for 27\.0 s/);
   t.strictSame(notes, ['Service db switched to db-1 after 27.0 s.']);
   t.match(steps.at(-1), { kind: 'service.switched', isMain: true, causes: [{ rule: 'switchover' }] });
   const podCreatedStep = createStep(25, 'controller-manager-0', 'pod.created', { subject: 'pod/default/db-1' });
-  const replaced = firstReport([createStep(0, 'supervisor', 'command.given', kill), podCreatedStep], dbService({ backends }));
-  t.match(replaced.noticed, /^Service db was down for 27\.0 s/);
-  t.notOk(replaced.notes?.length, 'a pod that a rollout has created is not a switchover');
+  const replacementReport = firstReport([createStep(0, 'supervisor', 'command.given', kill), podCreatedStep], dbService({ backends }));
+  t.match(replacementReport.noticed, /^Service db was down for 27\.0 s/);
+  t.notOk(replacementReport.notes?.length, 'a pod that a rollout has created is not a switchover');
 });
 
 t.test('the API is down until its endpoint reaches a ready apiserver', async (t) => {
@@ -152,12 +152,12 @@ t.test('after a pause, the API is down until an apiserver responds to new connec
   const waits = [10, 11].map((until, index) =>
     createStep(0.1, 'endpoint-0', 'api.hung', { subject: `api/apiserver-${index}/handshakes`, untilMs: atSecond(until) }),
   );
-  const pauses = [...pause('apiserver-0'), ...pause('apiserver-1')];
+  const pauses = [...pauseSteps('apiserver-0'), ...pauseSteps('apiserver-1')];
   t.strictSame(firstReport(pauses).statesOf('api'), ['down 0', 'up 8']);
   const { statesOf, noticed } = firstReport([...pauses, ...waits]);
   t.strictSame(statesOf('api'), ['down 0', 'up 10']);
   t.notMatch(noticed, 'slowest');
-  t.strictSame(firstReport([...pause('apiserver-0'), ...waits]).statesOf('api'), ['up 0']);
+  t.strictSame(firstReport([...pauseSteps('apiserver-0'), ...waits]).statesOf('api'), ['up 0']);
   t.strictSame(incidentReports(waits), [], 'clients that send incomplete handshakes cause no incident');
 });
 
@@ -165,7 +165,7 @@ t.test('the impact is unknown if history-0 was down, paused, out of disk or lost
   const crash = [createStep(0, 'etcd-raft-0', 'component.ended')];
   for (const { noticed, statesOf, remedies } of [
     firstReport([createStep(0, 'history-0', 'component.ended')]),
-    firstReport(pause('history-0')),
+    firstReport(pauseSteps('history-0')),
     firstReport(crash, [], { recordingSinceMs: atSecond(50) }),
     firstReport(crash, [], { notStoringSinceMs: atSecond(-1) }),
     firstReport(crash, [], { gaps: [{ source: 'apiserver-0', lane: 'steps', count: 9, timeMs: atSecond(50) }] }),
@@ -219,7 +219,7 @@ t.test('a Service with stalled sockets is degraded if a pod is unaffected, other
     observations: traffic(0, 30, { method: 'sockets', failed: 1 }),
   };
   const impactWithPods = (...pods: string[]) =>
-    firstReport(faultSteps({ pods: primary.pods }), dbService({ ...samples, backends: [{ ...primary, pods }] })).noticed;
+    firstReport(faultSteps({ pods: primaryBackend.pods }), dbService({ ...samples, backends: [{ ...primaryBackend, pods }] })).noticed;
   t.match(impactWithPods('default/db-0'), /^Service db was down/);
   t.match(impactWithPods('default/db-0', 'default/db-1'), /^Service db was degraded/);
 });
@@ -233,7 +233,7 @@ t.test('an outage that only a readiness probe has noticed gets a lower and an up
   ];
   const service = dbService({
     endpoints: [-100, 0.1, 19.1].map((second, index) => ({ timeMs: atSecond(second), ready: (index + 1) % 2 })),
-    backends: [primary, { timeMs: atSecond(0.1), pods: [], nodes: [] }, { ...primary, timeMs: atSecond(19.1) }],
+    backends: [primaryBackend, { timeMs: atSecond(0.1), pods: [], nodes: [] }, { ...primaryBackend, timeMs: atSecond(19.1) }],
     connections: traffic(-20, 0),
   });
   const { noticed, effect } = firstReport(records, service);

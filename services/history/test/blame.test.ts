@@ -44,15 +44,15 @@ async function findBlamedFields(...records: ChangeRecord[]): Promise<string[]> {
 }
 
 t.test('an edit is blamed only if no pod was ready since, and no revision is missing', async (t) => {
-  const past = [createChange(1, 'a'), createChange(2, 'a', 1), createChange(3, 'b')];
-  t.strictSame(await findBlamedFields(...past, createChange(4, 'b', 0)), ['spec.args: "a" -> "b"']);
+  const earlierChanges = [createChange(1, 'a'), createChange(2, 'a', 1), createChange(3, 'b')];
+  t.strictSame(await findBlamedFields(...earlierChanges, createChange(4, 'b', 0)), ['spec.args: "a" -> "b"']);
   t.strictSame(
-    await findBlamedFields(...past, createChange(4, 'b', 1), createChange(5, 'b', 0)),
+    await findBlamedFields(...earlierChanges, createChange(4, 'b', 1), createChange(5, 'b', 0)),
     [],
     'the Deployment was ready after the edit',
   );
-  t.strictSame(await findBlamedFields(...past, createChange(5, 'c')), [], 'the state before the last edit is lost');
-  t.strictSame(await findBlamedFields(...past, createChange(5, 'c', 0)), [], 'the last edit is lost');
+  t.strictSame(await findBlamedFields(...earlierChanges, createChange(5, 'c')), [], 'the state before the last edit is lost');
+  t.strictSame(await findBlamedFields(...earlierChanges, createChange(5, 'c', 0)), [], 'the last edit is lost');
 });
 
 t.test('values that may contain a password are redacted entirely', async (t) => {

@@ -4,7 +4,7 @@ import type { LogResponse } from '@kubelab/history/logs';
 import type { HistoryStatus } from '@kubelab/history/status';
 import { NewerFormatError } from '@kubelab/world';
 import t from 'tap';
-import { runner, simulatedHistory, tlsOf } from './simulated.js';
+import { createRunner, simulatedHistory, tlsOf } from './simulated.js';
 
 const componentNames = ['scheduler-0', 'dns-0'];
 
@@ -13,7 +13,7 @@ const componentNames = ['scheduler-0', 'dns-0'];
  */
 async function setUp() {
   const { simulation, startSource, startHistory, queryHistory } = simulatedHistory(componentNames);
-  const run = runner(simulation);
+  const run = createRunner(simulation);
   /** Advances simulated time by this many seconds. */
   const advanceSeconds = (seconds: number) => simulation.run({ untilMs: simulation.nowMs + seconds * 1_000 });
   const source = await run(startSource('scheduler-0'));
@@ -28,7 +28,7 @@ async function setUp() {
     advanceSeconds,
     source,
     history,
-    restart: () => run(startHistory()),
+    restartHistory: () => run(startHistory()),
     startSource: (name: string) => run(startSource(name)),
     queryHistory: <T>(...args: Parameters<typeof queryHistory>) => run(queryHistory<T>(...args)),
     writeLogLines: (count: number, padding = '') => {
@@ -53,7 +53,7 @@ async function setUp() {
 const upTo = (last: number) => Array.from({ length: last }, (_, at) => at + 1);
 
 await t.test('each line is stored once, across a partition and a restart of history-0', async (t) => {
-  const { advanceSeconds, writeLogLines, stored, setPartitioned, history, run, restart, queryHistory } = await setUp();
+  const { advanceSeconds, writeLogLines, stored, setPartitioned, history, run, restartHistory, queryHistory } = await setUp();
   writeLogLines(500);
   await advanceSeconds(1);
   setPartitioned(true);
@@ -64,7 +64,7 @@ await t.test('each line is stored once, across a partition and a restart of hist
   await advanceSeconds(10);
   await run(history.running.stop());
   writeLogLines(500);
-  await restart();
+  await restartHistory();
   await advanceSeconds(2);
   t.strictSame(await stored(), upTo(1_500));
   t.strictSame((await queryHistory<HistoryStatus>('status')).gaps, []);
@@ -107,7 +107,7 @@ await t.test('a full disk is reported; incidents are still served, and storing r
 });
 
 await t.test('an incident stays readable under the same ID after its steps have expired', async (t) => {
-  const { simulation, advanceSeconds, source, history, run, restart, startSource, queryHistory } = await setUp();
+  const { simulation, advanceSeconds, source, history, run, restartHistory, startSource, queryHistory } = await setUp();
   simulation.crash('dns-0');
   await advanceSeconds(15);
   const incidentBefore = await queryHistory<Incident>('incident', { id: 1 });
@@ -121,7 +121,7 @@ await t.test('an incident stays readable under the same ID after its steps have 
     await advanceSeconds(1);
   }
   await run(history.running.stop());
-  await restart();
+  await restartHistory();
   await advanceSeconds(15);
   const stepsPart = (await queryHistory<HistoryStatus>('status')).parts.find(({ name }) => name === 'steps');
   t.ok((stepsPart?.oldestMs ?? 0) > incidentBefore.startMs, 'its steps are gone');
@@ -140,7 +140,7 @@ await t.test('an incident stays readable under the same ID after its steps have 
   simulation.crash('history-0');
   await advanceSeconds(5);
   simulation.crash('dns-0');
-  await restart();
+  await restartHistory();
   await advanceSeconds(5);
   t.match(
     await queryHistory('incident', { id: 'last' }),
@@ -153,7 +153,7 @@ for (const isClusterStop of [true, false])
   await t.test(
     `a component that stops together with history-0 is ${isClusterStop ? 'no incident if all stop' : 'an incident if others run on'}`,
     async (t) => {
-      const { simulation, advanceSeconds, source, history, run, restart, startSource, queryHistory } = await setUp();
+      const { simulation, advanceSeconds, source, history, run, restartHistory, startSource, queryHistory } = await setUp();
       source.tracer.recordStep({
         kind: 'component.stopping',
         subject: 'component/scheduler-0',
@@ -167,7 +167,7 @@ for (const isClusterStop of [true, false])
         simulation.crash('dns-0');
         await startSource('dns-0');
       }
-      await restart();
+      await restartHistory();
       await advanceSeconds(1);
       const { incidents } = await queryHistory<IncidentList>('incidents');
       t.strictSame(
@@ -223,8 +223,8 @@ await t.test('incidents are for operators, and only the dashboard may impersonat
 });
 
 await t.test('a data directory with a newer format is rejected', async (t) => {
-  const { simulation, history, run, restart } = await setUp();
+  const { simulation, history, run, restartHistory } = await setUp();
   await run(history.running.stop());
   await run(simulation.world('history-0').disk.writeFileAtomic('/data/history.json', '{"format":2}'));
-  await t.rejects(restart(), NewerFormatError);
+  await t.rejects(restartHistory(), NewerFormatError);
 });

@@ -6,14 +6,14 @@ import type { Incident, IncidentList } from '@kubelab/history/incidents';
 import { failureCauseOf } from '@kubelab/telemetry';
 import t from 'tap';
 import { encodeBlock } from '../src/storage/block.js';
-import { runner, simulatedHistory } from './simulated.js';
+import { createRunner, simulatedHistory } from './simulated.js';
 
 const componentNames = ['dns-0', 'dns-1', 'scheduler-0', 'endpoint-0'];
 
 async function setUp() {
   const compose = { container: 'first' };
   const { simulation, startSource, startHistory, queryHistory } = simulatedHistory(componentNames, { compose });
-  const run = runner(simulation);
+  const run = createRunner(simulation);
   /** Advances simulated time by this many seconds. */
   const advanceSeconds = (seconds: number) => run(simulation.world('reader').timers.sleep(seconds * 1_000));
   const startComponent = async (name: string) => {
@@ -26,16 +26,16 @@ async function setUp() {
   const history = await run(startHistory());
   await advanceSeconds(40);
   const fromMs = simulation.startMs + simulation.nowMs;
-  const restart = async () => {
+  const restartAndListIncidents = async () => {
     await run(startHistory());
     await advanceSeconds(5);
     return (await run(queryHistory<IncidentList>('incidents'))).incidents;
   };
-  return { simulation, compose, run, advanceSeconds, start: startComponent, history, fromMs, restart, queryHistory };
+  return { simulation, compose, run, advanceSeconds, start: startComponent, history, fromMs, restartAndListIncidents, queryHistory };
 }
 
 await t.test('history-0 determines when it went down, and what else stopped meanwhile', async (t) => {
-  const { simulation, advanceSeconds, start: startComponent, fromMs, restart } = await setUp();
+  const { simulation, advanceSeconds, start: startComponent, fromMs, restartAndListIncidents } = await setUp();
   simulation.crash('history-0');
   await advanceSeconds(10);
   simulation.crash('dns-1');
@@ -43,7 +43,7 @@ await t.test('history-0 determines when it went down, and what else stopped mean
   await advanceSeconds(10);
   await startComponent('scheduler-0');
   await advanceSeconds(10);
-  const incidents = await restart();
+  const incidents = await restartAndListIncidents();
   t.strictSame(
     incidents.map(({ title }) => title),
     ['history-0 went down', 'scheduler-0 went down', 'dns-1 went down'],
@@ -53,7 +53,7 @@ await t.test('history-0 determines when it went down, and what else stopped mean
 
 for (const stopCause of ['a kill of everything', 'a restart of Docker', 'down'])
   await t.test(`${stopCause} is ${stopCause === 'down' ? 'no' : 'one'} incident`, async (t) => {
-    const { simulation, compose, run, advanceSeconds, start: startComponent, history, restart, queryHistory } = await setUp();
+    const { simulation, compose, run, advanceSeconds, start: startComponent, history, restartAndListIncidents, queryHistory } = await setUp();
     if (stopCause === 'a kill of everything') simulation.crash('history-0');
     else await run(history.running.stop());
     for (const name of componentNames) simulation.crash(name);
@@ -61,7 +61,7 @@ for (const stopCause of ['a kill of everything', 'a restart of Docker', 'down'])
     if (stopCause === 'down') compose.container = 'second';
     await advanceSeconds(30);
     for (const name of componentNames) await startComponent(name);
-    const incidents = await restart();
+    const incidents = await restartAndListIncidents();
     t.strictSame(
       incidents.map(({ title }) => title),
       stopCause === 'down' ? [] : ['the whole cluster stopped unexpectedly'],
@@ -82,7 +82,7 @@ for (const stopCause of ['a kill of everything', 'a restart of Docker', 'down'])
   });
 
 await t.test('an incident in the older format, without an effect field, can still be read', async (t) => {
-  const { simulation, run, history, fromMs, restart, queryHistory } = await setUp();
+  const { simulation, run, history, fromMs, restartAndListIncidents, queryHistory } = await setUp();
   await run(history.running.stop());
   const startMs = fromMs - 3_600_000;
   const summary = {
@@ -99,7 +99,7 @@ await t.test('an incident in the older format, without an effect field, can stil
   const head = { fromMs: startMs, toMs: startMs, summary, marks: [] };
   const data = Buffer.concat(encodeBlock(head, Buffer.from('{"steps":[],"omitted":0}')));
   await run(simulation.world('history-0').disk.writeFileAtomic('/data/incidents/7.incident', data));
-  t.strictSame(await restart(), [summary]);
+  t.strictSame(await restartAndListIncidents(), [summary]);
   t.match(
     renderIncidentHtml(await run(queryHistory<Incident>('incident', { id: 7 })), { all: true }),
     /Recovered after.*90 ms/,

@@ -77,9 +77,9 @@ t.test('a component that is killed again before it is ready has one incident', a
     incidentReports(kills).map(({ down }) => down),
     [['apiserver-0']],
   );
-  const repaired = incidentReports([...kills, createStep(150, 'apiserver-0', 'component.ready')]);
+  const repairedIncidents = incidentReports([...kills, createStep(150, 'apiserver-0', 'component.ready')]);
   t.strictSame(
-    repaired.map(({ repairedMs }) => repairedMs),
+    repairedIncidents.map(({ repairedMs }) => repairedMs),
     [atSecond(150)],
   );
 });

@@ -26,7 +26,7 @@ const service = createObject('Service', { spec: { selector: labels, ports: [] } 
 const statefulSet = workload('StatefulSet', { replicas: 2 });
 
 /** Returns a pod whose only container has run since the pod was created, but is not ready. */
-function podOf(name: string, ageSeconds: number, overrides: { container?: object; status?: object } = {}) {
+function createUnreadyPod(name: string, ageSeconds: number, overrides: { container?: object; status?: object } = {}) {
   const state = { running: { startedAt: secondsAgo(ageSeconds) } };
   return createObject('Pod', {
     metadata: {
@@ -78,12 +78,12 @@ t.test('a starting workload is not a problem until a pod restarts or stays unrea
   const container = { startupProbe: {} };
   const [startup, readiness] = [warning('Startup probe failed'), warning('Readiness probe failed')];
   for (const [title, objects, expected] of [
-    ['a new container', [podOf('a', 5)], false],
-    ['a failing readiness probe at first', [podOf('a', 20), readiness], false],
-    ['a failing readiness probe later', [podOf('a', 50), readiness], true],
-    ['a long startup probe', [podOf('a', 200, { container }), startup], false],
-    ['a restart', [podOf('a', 5, { container, status: { restartCount: 1 } }), startup], true],
-    ['one new pod, and one that is late', [podOf('a', 5), podOf('b', 100)], true],
+    ['a new container', [createUnreadyPod('a', 5)], false],
+    ['a failing readiness probe at first', [createUnreadyPod('a', 20), readiness], false],
+    ['a failing readiness probe later', [createUnreadyPod('a', 50), readiness], true],
+    ['a long startup probe', [createUnreadyPod('a', 200, { container }), startup], false],
+    ['a restart', [createUnreadyPod('a', 5, { container, status: { restartCount: 1 } }), startup], true],
+    ['one new pod, and one that is late', [createUnreadyPod('a', 5), createUnreadyPod('b', 100)], true],
     ['no pod for a long time', [], true],
   ] as const) {
     t.equal(isProblem(await findingOf('StatefulSet', [statefulSet, ...objects])), expected, title);
@@ -98,8 +98,8 @@ t.test('scaling to zero is a problem for the Service, and for a workload with re
 });
 
 t.test('a Service that waits for pods is an incident as soon as its clients are affected', async (t) => {
-  const starting = await findingOf('Service', [service, statefulSet, podOf('a', 2)]);
-  const stuck = await findingOf('Service', [service, statefulSet, podOf('a', 100)]);
+  const starting = await findingOf('Service', [service, statefulSet, createUnreadyPod('a', 2)]);
+  const stuck = await findingOf('Service', [service, statefulSet, createUnreadyPod('a', 100)]);
   const isReported = (
     finding: Finding,
     secondsSinceLoss: number,

@@ -13,7 +13,7 @@ type Failure = (second: number) => StepRecord[];
 
 const serviceSubject = 'service/default/web';
 
-function restart(name: string, second: number): StepRecord[] {
+function restartSteps(name: string, second: number): StepRecord[] {
   return [
     createStep(second, name, 'component.ended'),
     createStep(second + 2, name, 'component.started', { causes: [failureCauseOf(name)] }),
@@ -29,7 +29,7 @@ export const lastingFailures: Readonly<Record<string, Failure>> = {
     ...stall(second, second + 2),
   ],
   'a member that died during another failure': (second) => [
-    ...restart('etcd-raft-1', second - 1),
+    ...restartSteps('etcd-raft-1', second - 1),
     createStep(second, 'etcd-raft-0', 'component.ended'),
     ...stall(second, second + 2),
   ],
@@ -41,7 +41,7 @@ export const lastingFailures: Readonly<Record<string, Failure>> = {
 
 const briefFailures: readonly Failure[] = [
   (second) => [
-    ...restart('scheduler-0', second),
+    ...restartSteps('scheduler-0', second),
     createStep(second + 0.1, 'scheduler-1', 'lease.holderLost', {
       subject: 'lease/s',
       causes: [failureCauseOf('scheduler-0')],
@@ -49,13 +49,13 @@ const briefFailures: readonly Failure[] = [
     createStep(second + 0.2, 'scheduler-1', 'lease.acquired', { subject: 'lease/s' }),
   ],
   (second) => [
-    ...restart('etcd-raft-1', second),
+    ...restartSteps('etcd-raft-1', second),
     createStep(second + 0.1, 'etcd-raft-2', 'raft.leaderLost', suspects('etcd-raft-1')),
     createStep(second + 2.5, 'etcd-raft-2', 'raft.committed', { subject: `term/${second}` }),
     ...stall(second + 0.1, second + 2.6),
   ],
-  (second) => restart('apiserver-1', second),
-  (second) => restart('kube-proxy-2', second),
+  (second) => restartSteps('apiserver-1', second),
+  (second) => restartSteps('kube-proxy-2', second),
   (second) => [createStep(second, 'scheduler-1', 'component.stalled', { untilMs: atSecond(second + 4) })],
   (second) => [
     createStep(second, 'history-0', 'app.failing', { subject: serviceSubject, title: 'web fails' }),

@@ -2,12 +2,12 @@ import { freshnessWarnings } from '@kubelab/history/freshness';
 import type { Incident, IncidentList } from '@kubelab/history/incidents';
 import t from 'tap';
 import { suspects } from './evidence.js';
-import { runner, simulatedHistory } from './simulated.js';
+import { createRunner, simulatedHistory } from './simulated.js';
 
 async function setUp(ageMaxMs = 3_600_000, bytesMax = 64 * 2 ** 20) {
   const options = { dataDirectory: '/data', limits: { bytesMax, ageMaxMs } };
   const { simulation, startSource, startHistory, queryHistory } = simulatedHistory(['scheduler-0'], options);
-  const run = runner(simulation);
+  const run = createRunner(simulation);
   /** Advances simulated time by this many seconds. */
   const advanceSeconds = (seconds: number) => run(simulation.world('reader').timers.sleep(seconds * 1_000));
   const { tracer } = await run(startSource('scheduler-0'));
@@ -124,9 +124,9 @@ await t.test('with a slow disk, history-0 responds within a second and reports t
   await advanceSeconds(15);
   tracer.recordStep({ ...crashStep, subject: 'pod/default/db' });
   await advanceSeconds(5);
-  const requestedMs = tracer.nowMs();
+  const requestedAtMs = tracer.nowMs();
   t.match(freshnessWarnings((await listIncidents()).freshness), [/^This data is \d.* s old/]);
-  t.ok(tracer.nowMs() - requestedMs < 1_000);
+  t.ok(tracer.nowMs() - requestedAtMs < 1_000);
 });
 
 await t.test('reports that were rebuilt after data loss are marked as partial', async (t) => {

@@ -20,14 +20,14 @@ const jsonOf = (incidents: readonly ExplainedIncident[]): string[] =>
 function createReplay({ arrivals, surroundings }: Schedule) {
   const records: StepRecord[] = [];
   let incidents: ExplainedIncident[] = [];
-  const quietMs = Math.min(...arrivals.map(({ record }) => record.timeMs)) - 10_000;
+  const quietAtMs = Math.min(...arrivals.map(({ record }) => record.timeMs)) - 10_000;
   let nowMs = 0;
-  let pauses = 0;
+  let pauseCount = 0;
   const tracker = new IncidentTracker({
     readRecords: async (sinceMs) => records.filter(({ timeMs }) => timeMs >= sinceMs),
     surroundings: async (period) => surroundings(period),
     pause: async () => {
-      pauses += 1;
+      pauseCount += 1;
     },
   });
   return {
@@ -40,14 +40,14 @@ function createReplay({ arrivals, surroundings }: Schedule) {
         .map(({ record }) => record);
       records.push(...newRecords);
       const changedSinceMs = Math.min(nowMs, ...newRecords.map(effectiveFromMs));
-      const update = await tracker.update({ changedSinceMs, quietMs, nowMs });
+      const update = await tracker.update({ changedSinceMs, quietAtMs, nowMs });
       incidents = [...incidents.filter(({ finalMs }) => finalMs < update.atMs), ...update.incidents];
       return update.recordCount;
     },
     incidents: () => incidents.map(({ incident }) => incident),
     incrementalReports: () => jsonOf(incidents),
-    rebuilt: () => jsonOf(explain({ ...surroundings({ sinceMs: 0, untilMs: nowMs }), records, nowMs })),
-    pauses: () => pauses,
+    fullRebuildReports: () => jsonOf(explain({ ...surroundings({ sinceMs: 0, untilMs: nowMs }), records, nowMs })),
+    pauseCount: () => pauseCount,
   };
 }
 
@@ -62,12 +62,12 @@ for (const [index, [name, lastingFailure]] of Object.entries(lastingFailures).en
       largestCount < 100 && schedule.arrivals.length > 300,
       `${largestCount} of ${schedule.arrivals.length} records`,
     );
-    t.strictSame(replay.incrementalReports(), replay.rebuilt());
+    t.strictSame(replay.incrementalReports(), replay.fullRebuildReports());
 
-    const restarted = createReplay(schedule);
-    await restarted.updateAt(2_030);
-    t.strictSame(restarted.incrementalReports(), restarted.rebuilt(), 'a backlog gives the same reports');
-    t.ok(restarted.pauses() > 0, 'queries can run while the backlog is processed');
+    const restartedReplay = createReplay(schedule);
+    await restartedReplay.updateAt(2_030);
+    t.strictSame(restartedReplay.incrementalReports(), restartedReplay.fullRebuildReports(), 'a backlog gives the same reports');
+    t.ok(restartedReplay.pauseCount() > 0, 'queries can run while the backlog is processed');
   });
 
   t.test(`with ${name} and late records, updates equal a full rebuild`, async (t) => {
@@ -75,7 +75,7 @@ for (const [index, [name, lastingFailure]] of Object.entries(lastingFailures).en
       const replay = createReplay(randomSchedule(lastingFailure, { seed, count: 25, lateShare: 0.05 }));
       for (let second = 20; second <= 800; second += 20) {
         await replay.updateAt(second);
-        if (second % 200 === 0) t.strictSame(replay.incrementalReports(), replay.rebuilt(), `seed ${seed}, second ${second}`);
+        if (second % 200 === 0) t.strictSame(replay.incrementalReports(), replay.fullRebuildReports(), `seed ${seed}, second ${second}`);
       }
     }
   });
@@ -163,22 +163,22 @@ for (const [name, exitSteps] of Object.entries(downtimes)) {
         recordedSchedule({ records, components, services: [], isCompose: true, nowMs: 0 }),
       );
       for (const second of seconds) await replay.updateAt(second);
-      t.strictSame(replay.incrementalReports(), replay.rebuilt());
+      t.strictSame(replay.incrementalReports(), replay.fullRebuildReports());
     }
   });
 }
 
-const recordings = new URL('../../test/recordings/', import.meta.url);
+const recordingsDir = new URL('../../test/recordings/', import.meta.url);
 
-for (const file of readdirSync(recordings).filter((name) => name.endsWith('.json.gz'))) {
+for (const file of readdirSync(recordingsDir).filter((name) => name.endsWith('.json.gz'))) {
   t.test(`updates of ${file} equal a full rebuild`, async (t) => {
     const schedule = recordedSchedule(
-      JSON.parse(gunzipSync(readFileSync(new URL(file, recordings))).toString()),
+      JSON.parse(gunzipSync(readFileSync(new URL(file, recordingsDir))).toString()),
     );
     const seconds = schedule.arrivals.map(({ arrivalMs }) => Math.round((arrivalMs - atSecond(0)) / 1_000));
     const replay = createReplay(schedule);
     for (let second = Math.min(...seconds); second < Math.max(...seconds) + 200; second += 20)
       await replay.updateAt(second);
-    t.strictSame(replay.incrementalReports(), replay.rebuilt());
+    t.strictSame(replay.incrementalReports(), replay.fullRebuildReports());
   });
 }

@@ -20,7 +20,7 @@ const failingTraffic = { succeededMs: changedAtMs, failures: { count: 90, denied
 const timestamp = (timeMs: number) => new Date(timeMs).toISOString();
 const changedFieldsOf = (finding: Finding | undefined) => finding?.changes.flatMap(formatFieldChanges);
 
-function readyPod(createdMs: number): Pod {
+function createReadyPod(createdMs: number): Pod {
   return {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -58,7 +58,7 @@ function withoutDns(options: { createdMs: number; queryMs: number; succeededMs?:
     metadata,
     spec: { podSelector: {}, policyTypes: ['Egress'] },
   };
-  const objects = [readyPod(options.createdMs), policy, dns, sliceOf(dns, [{ port: 53, protocol: 'UDP' }])];
+  const objects = [createReadyPod(options.createdMs), policy, dns, sliceOf(dns, [{ port: 53, protocol: 'UDP' }])];
   return createFakeEvidence(objects, {
     nowMs,
     edits: createEditQuery(editsOf([changedAtMs, policy])),
@@ -75,7 +75,7 @@ function withoutDns(options: { createdMs: number; queryMs: number; succeededMs?:
   });
 }
 
-async function podOutages(evidence: Evidence): Promise<{ title: string; sinceMs: number }[]> {
+async function findPodOutages(evidence: Evidence): Promise<{ title: string; sinceMs: number }[]> {
   const target = { ...metadata, kind: 'Pod' } as const;
   const options = { target, nowMs, suspectedSinceMs: nowMs, endpointsLostAtMs: undefined, traffic: {}, isRollingOut: false };
   return (await diagnose(evidence, target))
@@ -84,16 +84,16 @@ async function podOutages(evidence: Evidence): Promise<{ title: string; sinceMs:
 }
 
 t.test('a policy that cuts off a pod from DNS is an outage', async (t) => {
-  t.strictSame(await podOutages(withoutDns({ createdMs: 0, queryMs: nowMs })), [
+  t.strictSame(await findPodOutages(withoutDns({ createdMs: 0, queryMs: nowMs })), [
     { title: 'Pod shop/web cannot resolve names', sinceMs: changedAtMs },
   ]);
   t.strictSame(
-    await podOutages(withoutDns({ createdMs: changedAtMs, queryMs: nowMs })),
+    await findPodOutages(withoutDns({ createdMs: changedAtMs, queryMs: nowMs })),
     [],
     'no outage for a pod created together with the policy',
   );
   t.strictSame(
-    await podOutages(withoutDns({ createdMs: 0, queryMs: changedAtMs + 100 })),
+    await findPodOutages(withoutDns({ createdMs: 0, queryMs: changedAtMs + 100 })),
     [],
     'no outage for a single denied query right after the change',
   );
@@ -116,7 +116,7 @@ function diagnoseConfigMapPorts(...ports: readonly (readonly [number, string])[]
     timeMs,
     { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { PORT } },
   ]);
-  const pod = readyPod(changedAtMs + 1_000);
+  const pod = createReadyPod(changedAtMs + 1_000);
   const evidence = createFakeEvidence([pod], {
     nowMs,
     edits: createEditQuery(editsOf(...configMapVersions)),
@@ -189,7 +189,7 @@ t.test('a running init container is named, even if it is reported as ready', asy
 
 t.test('a pod without DNS cannot reach a Service, unless it connects by address', async (t) => {
   const stateOf = async (queryMs: number, succeededMs: number) =>
-    (await diagnoseNameLookup(withoutDns({ createdMs: 0, queryMs, succeededMs }), readyPod(0), 'shop/db'))
+    (await diagnoseNameLookup(withoutDns({ createdMs: 0, queryMs, succeededMs }), createReadyPod(0), 'shop/db'))
       ?.state;
   t.equal(await stateOf(nowMs, nowMs), 'broken', 'only other clients are served');
   t.equal(await stateOf(0, changedAtMs), 'broken', 'no connection has succeeded since the policy was created');

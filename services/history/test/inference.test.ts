@@ -313,8 +313,8 @@ t.test('a topology change affects no earlier incident', async (t) => {
     ...stall(seconds, seconds + 10),
     ...victims.map((name) => createStep(seconds + 10, name, 'component.ready')),
   ];
-  const firstIncident = (records: StepRecord[], present: string[]) =>
-    incidentReports(records, [], { components: present })[0];
+  const firstIncident = (records: StepRecord[], currentComponents: string[]) =>
+    incidentReports(records, [], { components: currentComponents })[0];
   const addedComponents = ['etcd-raft-3', 'etcd-raft-4', 'apiserver-2', 'scheduler-2'];
   const allComponents = [...components, ...addedComponents];
   const stepForEachAdded = (seconds: number, kind: StepKind) => addedComponents.map((name) => createStep(seconds, name, kind));
@@ -344,7 +344,7 @@ t.test('a single write between two failures ends the first outage', async (t) =>
 });
 
 t.test('a failure just after writes have resumed has its own incident', async (t) => {
-  const recoveries = (secondFailure: StepRecord) =>
+  const recoveryTimesWith = (secondFailure: StepRecord) =>
     incidentReports([
       createStep(0, 'etcd-raft-0', 'component.ended'),
       createStep(0.1, 'etcd-raft-1', 'raft.followed', { subject: 'term/2' }),
@@ -352,10 +352,10 @@ t.test('a failure just after writes have resumed has its own incident', async (t
       secondFailure,
       ...stall(0.375, 6).map((record) => ({ ...record, earliestMs: atSecond(0.2) })),
     ]).map(({ recoveredMs }) => recoveredMs);
-  t.strictSame(recoveries(createStep(0.3, 'etcd-raft-1', 'component.ended')), [atSecond(0.125), atSecond(6)]);
+  t.strictSame(recoveryTimesWith(createStep(0.3, 'etcd-raft-1', 'component.ended')), [atSecond(0.125), atSecond(6)]);
   const range = { earliestMs: atSecond(-0.6), latestMs: atSecond(0.4), untilMs: atSecond(6) };
   t.strictSame(
-    recoveries(createStep(-0.1, 'etcd-raft-1', 'component.stalled', range)),
+    recoveryTimesWith(createStep(-0.1, 'etcd-raft-1', 'component.stalled', range)),
     [atSecond(0.125), atSecond(6)],
     'a pause begins after the election in which its member took part',
   );

@@ -3,7 +3,7 @@ import type { LastKnownObjects } from '@kubelab/history/last-known';
 import type { WireService } from '@kubelab/wire';
 import { valueAt } from '@kubelab/world/helpers';
 import t from 'tap';
-import { runner, simulatedHistory, tlsOf } from './simulated.js';
+import { createRunner, simulatedHistory, tlsOf } from './simulated.js';
 
 const podResource = { group: '', resource: 'pods' };
 
@@ -33,7 +33,7 @@ function fakeApiserver(listedPods: readonly KubeObject[], requestedPaths: unknow
 
 t.test('the last known objects combine the last list with the changes recorded after it', async (t) => {
   const history = simulatedHistory(['apiserver-0']);
-  const run = runner(history.simulation);
+  const run = createRunner(history.simulation);
   const { clock, timers } = history.simulation.world('test');
   const containers = [{ name: 'db', env: [{ name: 'PASSWORD', value: 'Zebra4' }] }];
   const requestedPaths: unknown[] = [];
@@ -74,12 +74,12 @@ t.test('the last known objects combine the last list with the changes recorded a
 
   await run(running.stop());
   await run(history.startHistory());
-  const restarted = await listLastKnown();
+  const podsAfterRestart = await listLastKnown();
   t.strictSame(
-    versions(restarted),
+    versions(podsAfterRestart),
     ['edited 13', 'new 14', 'old 4'],
     'after a restart, only the recorded changes are known',
   );
-  t.equal(restarted.isComplete, false);
-  t.ok(Math.abs(killedAtMs - (restarted.asOfMs ?? 0)) < 3_000);
+  t.equal(podsAfterRestart.isComplete, false);
+  t.ok(Math.abs(killedAtMs - (podsAfterRestart.asOfMs ?? 0)) < 3_000);
 });

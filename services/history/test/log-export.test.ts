@@ -93,21 +93,21 @@ t.test("the protobuf encoding equals that of protobuf.js with OpenTelemetry's de
     '180a0c6c6f672e696f73747265616d12080a067374646f75744a104bf92f3577b34da6a3ce929d0e0e4736',
   ];
   t.equal(Buffer.from(request).toString('hex'), expected.join(''));
-  t.equal(encodings['http/protobuf'].rejected(Uint8Array.of(0x0a, 2, 0x08, 7)), 7);
-  t.equal(encodings['http/protobuf'].rejected(Buffer.from('OK')), 0);
+  t.equal(encodings['http/protobuf'].readRejectedCount(Uint8Array.of(0x0a, 2, 0x08, 7)), 7);
+  t.equal(encodings['http/protobuf'].readRejectedCount(Buffer.from('OK')), 0);
   t.end();
 });
 
 t.test('lines are exported once an unavailable receiver recovers, even after a restart', async (t) => {
   const { world, telemetry, folder, store, run, writeLines } = await simulatedStore();
-  const received: string[] = [];
+  const receivedLines: string[] = [];
   let response: Reply = { problem: new Error('refused'), isRetryable: true };
   let requestCount = 0;
   const post: OtlpPost = async (body) => {
     requestCount += 1;
     const { resourceLogs }: { resourceLogs: ResourceLogs[] } = JSON.parse(String(body));
     const records = resourceLogs.flatMap(({ scopeLogs }) => scopeLogs[0].logRecords);
-    if ('body' in response) received.push(...records.flatMap(({ body: value }) => Object.values(value)));
+    if ('body' in response) receivedLines.push(...records.flatMap(({ body: value }) => Object.values(value)));
     return response;
   };
   const otel = {
@@ -132,12 +132,12 @@ t.test('lines are exported once an unavailable receiver recovers, even after a r
   t.ok(requestCount > 3 && requestCount < 12, `${requestCount} attempts with growing delays`);
   response = { body: new Uint8Array() };
   t.match(await runExport(['later']), 'otel_sdk_exporter_log_exported_total{error_type=""} 5001');
-  t.equal(received.splice(0).join(), [...manyLines, 'later'].join());
+  t.equal(receivedLines.splice(0).join(), [...manyLines, 'later'].join());
   response = { problem: new Error('HTTP 400'), isRetryable: false };
   t.match(await runExport(['bad']), '{error_type="rejected"} 1');
   response = { body: Buffer.from('{"partialSuccess":{"rejectedLogRecords":"2"}}') };
   t.match(await runExport(['a', 'b', 'c']), '{error_type="rejected"} 2');
-  t.strictSame(received, ['a', 'b', 'c']);
+  t.strictSame(receivedLines, ['a', 'b', 'c']);
 });
 
 t.test('the client sends its headers, and knows which failures to retry', async (t) => {

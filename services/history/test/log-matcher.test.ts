@@ -4,7 +4,7 @@ import { RE2JS } from 're2js';
 import t from 'tap';
 import { findTraceId, textAt } from '../src/logs/lines.js';
 import { compileMatcher } from '../src/logs/matcher.js';
-import { Pace } from '../src/logs/pace.js';
+import { TimeSlicer } from '../src/logs/pace.js';
 
 const world = createRealWorld({ host: 'test' });
 const random = createSimulation({ seed: 1 }).world('test').random;
@@ -18,7 +18,7 @@ function encodeLines(lines: readonly (string | Uint8Array)[]): Buffer {
 }
 
 async function grep(pattern: string, body: Buffer, signal = new AbortController().signal): Promise<string[]> {
-  const starts = await compileMatcher(pattern)(body, 0, new Pace(world, signal));
+  const starts = await compileMatcher(pattern)(body, 0, new TimeSlicer(world, signal));
   return starts.map((start) => textAt(body, start));
 }
 

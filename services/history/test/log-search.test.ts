@@ -2,7 +2,7 @@ import type { LogQuery, LogResponse } from '@kubelab/history/logs';
 import t from 'tap';
 import type { LogGap } from '../src/logs/search.js';
 import { selectionOf } from '../src/logs/selection.js';
-import { createPodOrigin, readerWith, settle, simulatedStore, textsOf } from './log-store.js';
+import { createPodOrigin, fakeReader, settle, simulatedStore, textsOf } from './log-store.js';
 import { simulatedHistory, tlsOf } from './simulated.js';
 
 const traceId = '4bf92f3577b34da6a3ce929d0e0e4736';
@@ -58,7 +58,7 @@ t.test("a search for a pod does not decode other pods' blocks, even if they ment
   const { writeLines, store, run } = await simulatedStore();
   for (const pod of ['web-1', 'web', 'db']) await writeLines(createPodOrigin(pod), 1, ['calls "web"']);
   const { signal } = new AbortController();
-  const { maySelect } = await selectionOf({ fields: { pod: 'web' }, reader: readerWith(() => true), signal });
+  const { maySelect } = await selectionOf({ fields: { pod: 'web' }, reader: fakeReader(() => true), signal });
   const reads = store.parts.flatMap(({ log }) =>
     log.segments().map((segment) => log.read(segment, 0, maySelect)),
   );
@@ -167,7 +167,7 @@ t.test('lines, histogram and gaps have only the pods whose logs the reader may g
   }
   for (const lane of ['logs', 'spans'])
     await run(gaps.add({ source: 'node-1', lane, count: 1, timeMs: startMs }));
-  const reader = readerWith(
+  const reader = fakeReader(
     ({ verb, resource, subresource, namespace, name }) =>
       `${verb} ${resource}/${subresource}` === 'get pods/log' &&
       (namespace === 'team' || (namespace === 'default' && name === 'mine')),

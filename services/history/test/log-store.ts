@@ -22,7 +22,7 @@ export async function settle<T>(simulation: Simulation, work: Promise<T>): Promi
   return work;
 }
 
-export function readerWith(allows: (permission: Permission) => boolean, isOperator = false): Reader {
+export function fakeReader(allows: (permission: Permission) => boolean, isOperator = false): Reader {
   const refuse = () => {
     throw new WireError('permissionDenied', 'refused');
   };
@@ -63,7 +63,7 @@ export async function simulatedStore(bytesMax = 16 * 2 ** 20) {
   };
   const queryHistory = (
     query: LogQuery | Record<string, unknown> = {},
-    reader = readerWith(() => true, true),
+    reader = fakeReader(() => true, true),
   ) =>
     run(
       search({ world, gaps }, store, { fields: { ...query }, reader, signal: new AbortController().signal }),

@@ -17,17 +17,17 @@ const noEvidence = createFakeEvidence([]);
  * Returns the intervals between the checks of a Service. `delaysMs` are the response times of the first list
  * requests.
  */
-async function pausesAfter(delaysMs: number[]): Promise<number[]> {
+async function measureCheckIntervals(delaysMs: number[]): Promise<number[]> {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('history-0');
   const telemetry = silentTelemetry(world, 'history', 'history-0');
   const pausesMs: number[] = [];
-  let respondedMs: number | undefined;
+  let respondedAtMs: number | undefined;
   const list = async (kind: string) => {
     if (kind !== 'Service') return [];
-    if (respondedMs !== undefined) pausesMs.push(Math.round(simulation.nowMs - respondedMs));
+    if (respondedAtMs !== undefined) pausesMs.push(Math.round(simulation.nowMs - respondedAtMs));
     await world.timers.sleep(delaysMs.shift() ?? 0);
-    respondedMs = simulation.nowMs;
+    respondedAtMs = simulation.nowMs;
     watch.scheduleCheck(webService, telemetry.tracer.nowMs());
     return [];
   };
@@ -46,8 +46,8 @@ async function pausesAfter(delaysMs: number[]): Promise<number[]> {
 }
 
 t.test('the watch backs off if the API stays slow, but not after one failover', async (t) => {
-  t.equal((await pausesAfter([6_000]))[0], 500);
-  t.equal((await pausesAfter([2_000, 2_000]))[1], 6_000);
+  t.equal((await measureCheckIntervals([6_000]))[0], 500);
+  t.equal((await measureCheckIntervals([2_000, 2_000]))[1], 6_000);
 });
 
 function serviceTo(targetPort: number): Service {
@@ -103,7 +103,7 @@ t.test('a wrong targetPort edit is blamed even if kube-proxy applies it late', a
 });
 
 /** Returns the number of outages that the first examination reports. It takes place `lateMs` too late. */
-async function reportedImmediately({
+async function countImmediateReports({
   lateMs,
   lostForMs,
 }: {
@@ -136,7 +136,7 @@ async function reportedImmediately({
 }
 
 t.test('a watch that has fallen behind reports a long outage without a second examination', async (t) => {
-  t.equal(await reportedImmediately({ lateMs: 20_000, lostForMs: 20_000 }), 1);
-  t.equal(await reportedImmediately({ lateMs: 20_000, lostForMs: 2_000 }), 0, 'the Service may be flapping');
-  t.equal(await reportedImmediately({ lateMs: 0, lostForMs: 20_000 }), 0, 'the next examination comes soon');
+  t.equal(await countImmediateReports({ lateMs: 20_000, lostForMs: 20_000 }), 1);
+  t.equal(await countImmediateReports({ lateMs: 20_000, lostForMs: 2_000 }), 0, 'the Service may be flapping');
+  t.equal(await countImmediateReports({ lateMs: 0, lostForMs: 20_000 }), 0, 'the next examination comes soon');
 });

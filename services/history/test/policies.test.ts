@@ -15,7 +15,7 @@ function createNamespace(labels: Labels): Namespace {
   return { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop', labels } };
 }
 
-function podOf(name: string, podIP: string): Pod {
+function createPod(name: string, podIP: string): Pod {
   return {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -25,8 +25,8 @@ function podOf(name: string, podIP: string): Pod {
   };
 }
 
-const webPod = podOf('web', '10.0.0.2');
-const clientPod = podOf('client', '10.0.0.3');
+const webPod = createPod('web', '10.0.0.2');
+const clientPod = createPod('client', '10.0.0.3');
 const service: Service = {
   apiVersion: 'v1',
   kind: 'Service',

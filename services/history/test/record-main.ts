@@ -22,9 +22,9 @@ function readLogRecords<Line>(logName: string): Line[] {
 
 const records = readLogRecords<StepRecord>('steps');
 const samples = readLogRecords<ConnectionRecord>('connections').sort((a, b) => a.fromMs - b.fromMs);
-const points = readLogRecords<EndpointRecord | BackendRecord>('endpoints');
-const endpoints = points.filter((point) => 'ready' in point);
-const backends = points.filter((point) => 'pods' in point);
+const endpointRecords = readLogRecords<EndpointRecord | BackendRecord>('endpoints');
+const endpoints = endpointRecords.filter((point) => 'ready' in point);
+const backends = endpointRecords.filter((point) => 'pods' in point);
 const isForService = (name: string) => (record: { readonly service: string }) => record.service === name;
 const evidence: Evidence = {
   records,

@@ -56,9 +56,9 @@ for (const file of readdirSync(directory).filter((name) => name.endsWith('.json.
       'scrambling the text of the steps does not change the analysis',
     );
 
-    const partial = [0.4, 0.6, 0.8, 1].flatMap((share) =>
+    const partialIncidents = [0.4, 0.6, 0.8, 1].flatMap((share) =>
       buildIncidents({ ...evidence, records: records.slice(0, share * records.length) }),
     );
-    t.strictSame(partial.flatMap(violatedInvariants), [], 'the invariants also hold while records are missing');
+    t.strictSame(partialIncidents.flatMap(violatedInvariants), [], 'the invariants also hold while records are missing');
   });
 }

@@ -20,9 +20,9 @@ const createObject = (kind: string, fieldCases: object): KubeObject => ({
   metadata,
   ...fieldCases,
 });
-const podWith = (container: object, spec: object = {}) =>
+const createPod = (container: object, spec: object = {}) =>
   createObject('Pod', { spec: { containers: [{ name: 'auth', ...container }], ...spec } });
-const variable = (name: string, text = secretValue) => podWith({ env: [{ name, value: text }] });
+const variable = (name: string, text = secretValue) => createPod({ env: [{ name, value: text }] });
 const setting = (key: string, text = secretValue) => createObject('ConfigMap', { data: { [key]: text } });
 const resourceOf = ({ kind }: KubeObject) => ({ group: '', resource: `${kind.toLowerCase()}s` });
 
@@ -48,22 +48,22 @@ const fields: readonly (readonly [KubeObject, ...(keyof typeof destinations)[]])
   [setting('app.yaml', `db:\n  password: "a ${secretValue}"`)],
   [setting('app.json', `{"token":"${secretValue}"}`)],
   [setting('tls', `-----BEGIN EC PRIVATE KEY-----\n${secretValue}`)],
-  [podWith({ args: ['--password', secretValue] })],
-  [podWith({ args: [`--db-password=${secretValue}`] })],
-  [podWith({ command: ['sh', '-c', `curl -H "Authorization: Bearer ${secretValue}"`] })],
-  [podWith({ livenessProbe: { httpGet: { path: `/health?api-key=${secretValue}` } } })],
-  [podWith({ livenessProbe: { httpGet: { httpHeaders: [{ name: 'X-Auth', value: secretValue }] } } })],
-  [podWith({}, { volumes: [{ name: 'code', gitRepo: { repository: `https://${secretValue}@git/a` } }] })],
+  [createPod({ args: ['--password', secretValue] })],
+  [createPod({ args: [`--db-password=${secretValue}`] })],
+  [createPod({ command: ['sh', '-c', `curl -H "Authorization: Bearer ${secretValue}"`] })],
+  [createPod({ livenessProbe: { httpGet: { path: `/health?api-key=${secretValue}` } } })],
+  [createPod({ livenessProbe: { httpGet: { httpHeaders: [{ name: 'X-Auth', value: secretValue }] } } })],
+  [createPod({}, { volumes: [{ name: 'code', gitRepo: { repository: `https://${secretValue}@git/a` } }] })],
   [variable('TOKEN_PATH'), 'history'],
   [setting('id', secretValue.repeat(4)), 'history'],
   [variable('COLOUR'), 'history', 'report'],
-  [podWith({ args: ['--colour', secretValue] }), 'history', 'report'],
+  [createPod({ args: ['--colour', secretValue] }), 'history', 'report'],
   [setting('colour'), 'live', 'history', 'report'],
   [createObject('Pod', { metadata: { labels: { env: secretValue } } }), 'live', 'history', 'report'],
   [createObject('Service', { spec: { selector: { env: secretValue } } }), 'live', 'history', 'report'],
-  [podWith({ image: `auth:${secretValue}@sha256:ab` }), 'live', 'history', 'report'],
+  [createPod({ image: `auth:${secretValue}@sha256:ab` }), 'live', 'history', 'report'],
   [
-    podWith({ env: [{ name: 'DB_PW', valueFrom: { secretKeyRef: { key: secretValue } } }] }),
+    createPod({ env: [{ name: 'DB_PW', valueFrom: { secretKeyRef: { key: secretValue } } }] }),
     'live',
     'history',
     'report',
@@ -86,7 +86,7 @@ t.test('each destination shows only the fields that its policy allows', async (t
 });
 
 const secret = createObject('Secret', { data: { short: btoa(secretValue), long: btoa(longSecretValue) } });
-const podWithSecret = podWith({ command: ['servr'], envFrom: [{ secretRef: { name: 'web' } }] });
+const podWithSecret = createPod({ command: ['servr'], envFrom: [{ secretRef: { name: 'web' } }] });
 
 function createEvidence(objects: readonly KubeObject[], readsSecrets: boolean) {
   const client = new Client({
@@ -150,20 +150,20 @@ t.test('a log line is shown only if every credential of its pod is known', async
   const redactLogLine = (pod: KubeObject, ...secrets: KubeObject[]) =>
     createEvidence(secrets, true).redactOutput(pod as Pod, `login with ${secretValue} failed`);
   const managedFields = [{ time: '2026-01-01T00:00:11Z' }];
-  const rotated = createObject('Secret', {
+  const rotatedSecret = createObject('Secret', {
     metadata: { ...metadata, managedFields },
     data: { short: btoa('new') },
   });
-  t.equal(await redactLogLine(podWith({})), `login with ${secretValue} failed`);
+  t.equal(await redactLogLine(createPod({})), `login with ${secretValue} failed`);
   t.equal(await redactLogLine(variable('DB_PW')), 'login with (not kept) failed');
   for (const pod of [
     podWithSecret,
-    podWith({ env: [{ name: 'V', valueFrom: { secretKeyRef: { name: 'web' } } }] }),
-    podWith({}, { volumes: [{ secret: { secretName: 'web' } }] }),
-    podWith({}, { volumes: [{ projected: { sources: [{ secret: { name: 'web' } }] } }] }),
+    createPod({ env: [{ name: 'V', valueFrom: { secretKeyRef: { name: 'web' } } }] }),
+    createPod({}, { volumes: [{ secret: { secretName: 'web' } }] }),
+    createPod({}, { volumes: [{ projected: { sources: [{ secret: { name: 'web' } }] } }] }),
   ]) {
     t.equal(await redactLogLine(pod, secret), 'login with (not kept) failed');
-    t.equal(await redactLogLine(pod, rotated), '(not kept)', 'the Secret has changed');
+    t.equal(await redactLogLine(pod, rotatedSecret), '(not kept)', 'the Secret has changed');
     t.equal(await redactLogLine(pod), '(not kept)', 'the Secret is deleted');
   }
 });

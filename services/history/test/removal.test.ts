@@ -4,7 +4,7 @@ import type { HistoryStatus } from '@kubelab/history/status';
 import { failureCauseOf } from '@kubelab/telemetry';
 import { LiveValue } from '@kubelab/wire';
 import t from 'tap';
-import { runner, simulatedHistory } from './simulated.js';
+import { createRunner, simulatedHistory } from './simulated.js';
 
 const addressesOf = (...names: string[]) =>
   Object.fromEntries(names.map((host) => [host, { host, port: 6_500 }]));
@@ -12,7 +12,7 @@ const addressesOf = (...names: string[]) =>
 async function setUp() {
   const components = new LiveValue(addressesOf('supervisor', 'scheduler-0'));
   const { simulation, startSource, startHistory, queryHistory } = simulatedHistory([], { components });
-  const run = runner(simulation);
+  const run = createRunner(simulation);
   /** Advances simulated time by this many seconds. */
   const advanceSeconds = (seconds: number) => simulation.run({ untilMs: simulation.nowMs + seconds * 1_000 });
   const startScheduler = async (line: string) => {

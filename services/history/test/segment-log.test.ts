@@ -2,7 +2,7 @@ import { faultyWorld } from '@kubelab/component';
 import { createSimulation, DiskError } from '@kubelab/world';
 import t from 'tap';
 import { SegmentLog } from '../src/storage/segment-log.js';
-import { runner } from './simulated.js';
+import { createRunner } from './simulated.js';
 
 const hourMs = 3_600_000;
 const limits = { bytesMax: 80_000, ageMaxMs: 24 * hourMs };
@@ -13,7 +13,7 @@ const limits = { bytesMax: 80_000, ageMaxMs: 24 * hourMs };
  */
 function setUp(seed = 1) {
   const simulation = createSimulation({ seed });
-  const run = runner(simulation);
+  const run = createRunner(simulation);
   const open = async () => {
     const { world, faults } = faultyWorld(simulation.world('history-0'));
     const log = await run(SegmentLog.open(world, '/log', limits));
@@ -99,7 +99,7 @@ await t.test('cursors are retained for the 10,000 most recently active sources',
     }
     return log;
   };
-  const log = await runner(simulation)(fill());
+  const log = await createRunner(simulation)(fill());
   t.equal(log.cursor('0'), undefined);
   t.equal(log.cursor('1')?.last, 1);
 });

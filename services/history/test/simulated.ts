@@ -13,7 +13,7 @@ export function tlsOf(commonName: string, ...organizations: string[]): TlsMateri
 export const adminTls = tlsOf('kubernetes-admin', 'system:masters', operatorsGroup);
 
 /** Returns a function that runs the simulation until the promise passed to it settles. */
-export function runner(simulation: Simulation) {
+export function createRunner(simulation: Simulation) {
   return async <T>(work: Promise<T>): Promise<T> => {
     let isDone = false;
     const markDone = () => {

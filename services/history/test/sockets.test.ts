@@ -8,7 +8,7 @@ import { ServiceDirectory } from '../src/sockets/service-directory.js';
 import { observationsOf } from '../src/sockets/service-observations.js';
 
 const clusterIp = '10.96.0.5';
-const primary = '10.244.1.2';
+const primaryPodIp = '10.244.1.2';
 
 /** Sets the endpoints of two Services: db, which has a cluster IP, and the headless Service peers. */
 function setEndpoints(directory: ServiceDirectory, addresses: string[], timeMs: number): ServiceDirectory {
@@ -40,7 +40,7 @@ function sample(flow: Partial<SocketFlow>, timeMs = 10_000) {
 }
 
 t.test('received data counts as a Service success, and a stalled connection as a failure', async (t) => {
-  const directory = setEndpoints(new ServiceDirectory(), [primary], 1_000);
+  const directory = setEndpoints(new ServiceDirectory(), [primaryPodIp], 1_000);
   const observe = (flow: Partial<SocketFlow>) =>
     observationsOf(sample(flow), directory).map(
       ({ service, port, succeeded, failed }) => `${service}:${port} +${succeeded} -${failed}`,
@@ -53,7 +53,7 @@ t.test('received data counts as a Service success, and a stalled connection as a
     'sent data is not a success, because the kernel acknowledges it even for a frozen pod',
   );
   t.strictSame(
-    observe({ receivedBytes: 9, peerAddress: primary }),
+    observe({ receivedBytes: 9, peerAddress: primaryPodIp }),
     ['shop/peers:sql +1 -0'],
     'a connection to a pod IP counts only for the headless Service',
   );
@@ -62,16 +62,16 @@ t.test('received data counts as a Service success, and a stalled connection as a
   t.strictSame(observe({ receivedBytes: 9 }), [], 'no success is counted while the Service has no endpoints');
   setEndpoints(directory, ['10.244.2.2'], 7_000);
   t.strictSame(observe(stall), [], 'a stall from before the failover is not counted');
-  t.strictSame(observe({ ...stall, peerAddress: primary }), []);
+  t.strictSame(observe({ ...stall, peerAddress: primaryPodIp }), []);
 });
 
 t.test('a pod on an unresponsive node has no current sockets, but is still named as a peer', async (t) => {
   const sockets = new ObservedSockets(
     silentTelemetry(createRealWorld({ host: 'test' }), 'history', 'history-0'),
   );
-  const pods = [{ pod: 'shop/db-0', uid: 'd', addresses: [primary], listening: [], flows: [] }];
+  const pods = [{ pod: 'shop/db-0', uid: 'd', addresses: [primaryPodIp], listening: [], flows: [] }];
   sockets.add({ node: 'node-1', timeMs: Date.now() - 60_000, periodMs: 2_000, pods });
-  sockets.add(sample({ peerAddress: primary }, Date.now()));
+  sockets.add(sample({ peerAddress: primaryPodIp }, Date.now()));
   t.equal(sockets.findPod('shop/db-0'), undefined);
   t.equal(sockets.findPod('shop/client')?.flows[0]?.peerPod, 'shop/db-0');
 });

@@ -48,16 +48,16 @@ async function openRecorder(bytesMax = 64 * 2 ** 20) {
     return { folder, recorder: await recordUsage(context) };
   };
   let openStore = await runUntilDone(simulation, open());
-  const required: (Permission | string)[] = [];
+  const checkedPermissions: (Permission | string)[] = [];
   const reader: Reader = {
     isOperator: false,
-    requireOperator: (what) => void required.push(what),
+    requireOperator: (what) => void checkedPermissions.push(what),
     isAllowed: async () => true,
-    require: async (permission) => void required.push(permission),
+    require: async (permission) => void checkedPermissions.push(permission),
   };
   return {
     startMs,
-    required,
+    checkedPermissions,
     partStatuses: () => openStore.folder.status(),
     /** Adds a sample of the time `atMs` after the start. */
     addSample: async (atMs: number, pods: readonly Measurement[], node = 'node-1') => {
@@ -74,9 +74,9 @@ async function openRecorder(bytesMax = 64 * 2 ** 20) {
         Promise.resolve(openStore.recorder.methods.usage?.({ fields, reader, signal })),
       )) as UsageResponse;
     },
-    restart: async (removed?: string) => {
+    restart: async (pathToRemove?: string) => {
       await runUntilDone(simulation, openStore.folder.close());
-      if (removed !== undefined) await runUntilDone(simulation, world.disk.remove(removed));
+      if (pathToRemove !== undefined) await runUntilDone(simulation, world.disk.remove(pathToRemove));
       openStore = await runUntilDone(simulation, open());
     },
   };
@@ -90,7 +90,7 @@ const podMeasurement = (name: string, values: Measurement['values'], namespace =
 });
 const curvesOf = ({ series }: UsageResponse, metric: 'cpu' | 'restarts' = 'cpu') =>
   Object.fromEntries(series.map(({ name, curves }) => [name, curves[metric]]));
-const present = (curve: readonly (number | null)[] = []) => curve.filter((value) => value !== null);
+const nonNullValues = (curve: readonly (number | null)[] = []) => curve.filter((value) => value !== null);
 
 t.test('queries filter and sum pods, and return null for times without samples', async (t) => {
   const { addSample, queryHistory } = await openRecorder();
@@ -128,11 +128,11 @@ t.test('downsampling counts each sample once, even with late samples and a resta
     const { cpu, restarts } = response.series[0]?.curves ?? {};
     t.equal(response.stepMs, stepMs);
     t.equal(
-      present(restarts).reduce((sum, count) => sum + count),
+      nonNullValues(restarts).reduce((sum, count) => sum + count),
       210,
     );
     t.ok(response.points <= 720);
-    return present(cpu);
+    return nonNullValues(cpu);
   };
   t.strictSame(await checkAndReadCpu(6 * hourMs, minuteMs), [...Array(10).fill(3), ...Array(15).fill(2)]);
   t.strictSame(await checkAndReadCpu(24 * hourMs, 10 * minuteMs), [3, 2, 2]);
@@ -170,14 +170,14 @@ t.test('with 200 pods, the default size keeps samples for a day and summaries fo
 });
 
 t.test('queries need the permissions of metrics.k8s.io, and invalid ones are refused', async (t) => {
-  const { queryHistory, required } = await openRecorder();
+  const { queryHistory, checkedPermissions } = await openRecorder();
   await queryHistory({ namespace: 'shop' });
   await queryHistory({ namespace: 'shop', name: 'db' });
   await queryHistory({ name: 'db' });
   await queryHistory({ scope: 'nodes', namespace: 'shop' });
   await queryHistory({ scope: 'components' });
   const pods = { group: 'metrics.k8s.io', resource: 'pods' };
-  t.strictSame(required, [
+  t.strictSame(checkedPermissions, [
     { ...pods, verb: 'list', namespace: 'shop' },
     { ...pods, verb: 'get', namespace: 'shop', name: 'db' },
     { ...pods, verb: 'list', namespace: undefined },

@@ -68,7 +68,7 @@ export class ClientNames {
     const maySearch = isWatched && hopStart.protocol === 'TCP' && !isExternalEntry;
     if (!maySearch || this.#searches >= searchesMax) return {};
     if (world.clock.monotonicMs() < this.#nextSearchAtMs || !podsAreProcesses()) return {};
-    const search = this.#processAddress(socketPair);
+    const search = this.#findPodAddressBySocket(socketPair);
     onSearch(search);
     return search.then((address) => this.#identifyByAddress(address, hopStart));
   };
@@ -95,14 +95,14 @@ export class ClientNames {
     this.#podWatch = undefined;
   }
 
-  async #processAddress(socketPair: {
+  async #findPodAddressBySocket(socketPair: {
     client: SocketAddress;
     service: SocketAddress;
   }): Promise<string | undefined> {
     const { world } = this.#options;
     const startMs = world.clock.monotonicMs();
     this.#searches += 1;
-    const address = await this.#socketOwners.podAddressAsync({ protocol: 'TCP', ...socketPair });
+    const address = await this.#socketOwners.findPodAddressAsync({ protocol: 'TCP', ...socketPair });
     this.#searches -= 1;
     const cooldownMs = (world.clock.monotonicMs() - startMs) / searchShare;
     this.#nextSearchAtMs = Math.max(this.#nextSearchAtMs, startMs - searchBurstMs) + cooldownMs;

@@ -7,7 +7,7 @@ import { lowPortsAdvice } from '@kubelab/world/helpers';
  * The maximum number of Services that are remembered as reported. The oldest entry is evicted, so that
  * Service may get a second Event.
  */
-const reportedMax = 4_096;
+const reportedServicesMax = 4_096;
 
 /**
  * Reports Services with ports below 1024, which kube-proxy cannot bind without root: one log line in total,
@@ -15,7 +15,7 @@ const reportedMax = 4_096;
  */
 export class DeniedPorts {
   readonly #options: DeniedPortsOptions;
-  readonly #reported = new Set<string>();
+  readonly #reportedServices = new Set<string>();
 
   constructor(options: DeniedPortsOptions) {
     this.#options = options;
@@ -25,11 +25,11 @@ export class DeniedPorts {
   report(service: string): void {
     const { log, recordEvent, findService } = this.#options;
     const key = service.split(':')[0] ?? service;
-    if (this.#reported.size === 0) log.warn({ service }, lowPortsAdvice);
-    if (this.#reported.has(key)) return;
-    this.#reported.add(key);
-    const [oldestKey = ''] = this.#reported;
-    if (this.#reported.size > reportedMax) this.#reported.delete(oldestKey);
+    if (this.#reportedServices.size === 0) log.warn({ service }, lowPortsAdvice);
+    if (this.#reportedServices.has(key)) return;
+    this.#reportedServices.add(key);
+    const [oldestKey = ''] = this.#reportedServices;
+    if (this.#reportedServices.size > reportedServicesMax) this.#reportedServices.delete(oldestKey);
     const serviceObject = findService(key);
     if (serviceObject !== undefined)
       recordEvent(serviceObject, { type: 'Warning', reason: 'PortDenied', message: lowPortsAdvice });

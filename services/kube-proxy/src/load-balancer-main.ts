@@ -25,7 +25,7 @@ void runComponent({
     startLoadBalancer(world, {
       ...config,
       apiservers: flags.apiserver,
-      published: parsePublishedPorts(flags['node-ports']),
+      publishedPorts: parsePublishedPorts(flags['node-ports']),
       nodeNames: flags.nodes,
       host: flags.host,
       healthPorts: { kubelet: flags['kubelet-port'], proxy: flags['kube-proxy-port'] },

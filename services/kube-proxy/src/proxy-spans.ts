@@ -35,7 +35,7 @@ export class ProxySpans {
    * Runs `apply`, which changes the rules, in a span for each changed Service. The spans end when its promise
    * is settled, if it returns one.
    */
-  rules(apply: () => Promise<void> | undefined): void {
+  traceRuleUpdate(apply: () => Promise<void> | undefined): void {
     if (this.#changedServices.size === 0 && this.#endpointChanges.length === 0) {
       void apply();
       return;

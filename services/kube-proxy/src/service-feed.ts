@@ -28,7 +28,7 @@ export class ServiceFeed {
   readonly slices: Informer<EndpointSlice>;
   readonly #options: FeedOptions;
   readonly #pacer: EndpointSyncLimiter | undefined;
-  readonly #recorders: (() => void)[] = [];
+  readonly #pendingTraces: (() => void)[] = [];
   #snapshot: Snapshot | undefined;
 
   constructor(options: FeedOptions) {
@@ -38,10 +38,10 @@ export class ServiceFeed {
     this.slices = new Informer<EndpointSlice>(client, endpointSliceKind, { world, log });
     this.#pacer = EndpointSyncLimiter.createIfNeeded(world, () => {
       const snapshot = this.#takeSnapshot();
-      const recorders = this.#recorders.splice(0);
+      const pendingTraces = this.#pendingTraces.splice(0);
       return () => {
         this.#snapshot = snapshot;
-        for (const traceChange of recorders) traceChange();
+        for (const traceChange of pendingTraces) traceChange();
         options.onChange();
       };
     });
@@ -91,7 +91,7 @@ export class ServiceFeed {
       this.#options.onChange();
       return;
     }
-    if (traceChange !== undefined && this.#recorders.length < tracedChangesMax) this.#recorders.push(traceChange);
+    if (traceChange !== undefined && this.#pendingTraces.length < tracedChangesMax) this.#pendingTraces.push(traceChange);
     this.#pacer.requestSync();
   }
 

@@ -24,7 +24,7 @@ import { ServiceFeed } from './service-feed.js';
 /** Changes within this time are applied together. */
 const syncDelayMs = 20;
 /** The interval of full resyncs, which retry failed `ip` commands. */
-const resyncMs = 10_000;
+const resyncIntervalMs = 10_000;
 /** The retry delay for Service addresses, because the node's interface may not exist yet. */
 const addressRetryMs = 1_000;
 
@@ -78,19 +78,19 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
   const createPodInformer = () => new Informer<Pod>(client, podKind, { world, log });
   const planeHooks = {
     seesAllConnections: config.simulatedPlane !== undefined,
-    linksChanged: (): void => plane.linksChanged?.(),
+    linksChanged: (): void => dataPlane.linksChanged?.(),
   };
   const faults = new PodFaults({ ...config, ...planeHooks, world, nodes, createPodInformer, watch });
   const clientIdentifier = createClientNames(world, config, { nodes, followPods: createPodInformer, ownPodAt: (ip) => pods.podAt(ip) });
-  const plane = openDataPlane(world, config, { clientIdentifier, spans, policies, faults, services, events });
+  const dataPlane = openDataPlane(world, config, { clientIdentifier, spans, policies, faults, services, events });
   const device = network === 'interface' ? { name: 'lo' } : { address: config.nodeIpv6 ?? '' };
   const addresses = new LocalAddresses({ world, log, device });
-  let pending: Timer | undefined;
-  let retry: Timer | undefined;
+  let syncTimer: Timer | undefined;
+  let retryTimer: Timer | undefined;
   let stopped = false;
   /** Calculates the listeners from the objects in the API, and applies the differences. */
   const sync = async () => {
-    pending = undefined;
+    syncTimer = undefined;
     // Wait for the informers, because incomplete data would remove listeners that are still needed.
     if (stopped || !feed.synced || !policies.isSynced) return;
     const serviceState = { ...feed.current(), nodeName: config.nodeName };
@@ -103,22 +103,22 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
       nodePortHosts: hosts.tcp,
       udpNodePortHosts: hosts.udp,
     });
-    const unassignedAddresses = await addresses.sync(addressesToAssign(serviceListeners, serviceState, config), plane.hostsInUse?.());
+    const unassignedAddresses = await addresses.sync(addressesToAssign(serviceListeners, serviceState, config), dataPlane.hostsInUse?.());
     if (stopped) return;
     const hostPorts = pods.listeners();
     const listeners = [...hostPorts, ...serviceListeners.filter(({ host }) => !unassignedAddresses.has(host))];
-    const applyKernelRules = rules && (() => rules.apply({ ...serviceState, ...otherNodeFields }, { node, hostPorts }));
-    plane.apply(rules?.remaining(listeners) ?? listeners, healthChecks(serviceState), applyKernelRules);
+    const applyKernelRules = nftablesServices && (() => nftablesServices.apply({ ...serviceState, ...otherNodeFields }, { node, hostPorts }));
+    dataPlane.apply(nftablesServices?.userspaceListeners(listeners) ?? listeners, healthChecks(serviceState), applyKernelRules);
     // The retry has its own timer, so that it does not delay other changes.
-    retry?.cancel();
-    if (unassignedAddresses.size > 0) retry = world.timers.setTimeout(scheduleSync, addressRetryMs);
+    retryTimer?.cancel();
+    if (unassignedAddresses.size > 0) retryTimer = world.timers.setTimeout(scheduleSync, addressRetryMs);
   };
   const scheduleSync = () => {
-    pending ??= world.timers.setTimeout(() => void sync(), syncDelayMs);
+    syncTimer ??= world.timers.setTimeout(() => void sync(), syncDelayMs);
   };
   const watchOptions = { world, log, client, nodeName: config.nodeName, onChange: scheduleSync };
   const allNodes = new ClusterNodes(watchOptions);
-  const rules = createKernelRules(config, { world, telemetry, watch, listNodes: () => allNodes.list() });
+  const nftablesServices = createKernelRules(config, { world, telemetry, watch, listNodes: () => allNodes.list() });
   const pods: NodePods = new NodePods({ ...watchOptions, hosts: hosts.udp });
   const served = [config.debug, faults.service()];
   const server = await serveWire(context, { address: config.listen, tls, services: served });
@@ -126,7 +126,7 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
   onTopologyChange(nodes, scheduleSync);
   nodes.start();
   policies.start(scheduleSync);
-  const resync = world.timers.setInterval(scheduleSync, resyncMs);
+  const resyncTimer = world.timers.setInterval(scheduleSync, resyncIntervalMs);
   return {
     address: server.address,
     faults,
@@ -135,10 +135,10 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
     proxyMode: config.proxyMode,
     stop: async () => {
       stopped = true;
-      for (const timer of [pending, retry, resync]) timer?.cancel();
-      const parts = [feed, nodes, pods, policies, allNodes, events, plane, clientIdentifier, watch];
+      for (const timer of [syncTimer, retryTimer, resyncTimer]) timer?.cancel();
+      const parts = [feed, nodes, pods, policies, allNodes, events, dataPlane, clientIdentifier, watch];
       for (const part of parts) part.stop();
-      await Promise.all([faults.stop(), rules?.stop()]);
+      await Promise.all([faults.stop(), nftablesServices?.stop()]);
       await server.close();
       await transport.close();
     },
@@ -174,11 +174,11 @@ function openDataPlane(world: World, config: KubeProxyConfig, dependencies: Plan
     log: telemetry.log,
     findService: (key) => dependencies.services.get(key),
     recordEvent: (service, event) => {
-      if (plane.reportsShared) dependencies.events.record(service, event);
+      if (dataPlane.reportsSharedProblems) dependencies.events.record(service, event);
     },
   });
   const createPlane = config.simulatedPlane ?? ((options) => new DataPlane(options));
-  const plane: ServicePlane = createPlane({
+  const dataPlane: ServicePlane = createPlane({
     world,
     telemetry,
     meetingAddress,
@@ -195,7 +195,7 @@ function openDataPlane(world: World, config: KubeProxyConfig, dependencies: Plan
     healthHosts: nodeHosts(config).health,
     denied: (service) => deniedPorts.report(service),
   });
-  return plane;
+  return dataPlane;
 }
 
 /** Calls `changed` when the node's zone or pod CIDRs differ from before, but not for each heartbeat. */

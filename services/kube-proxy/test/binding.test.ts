@@ -58,7 +58,7 @@ t.test(
     });
     const events: string[] = [];
     const metadata = { name: 'web', namespace: 'default' };
-    const ports = new DeniedPorts({
+    const deniedPorts = new DeniedPorts({
       log,
       recordEvent: ({ metadata: { name } }, { message }) => events.push(`${name}: ${message}`),
       findService: (key) => (key === 'default/web' ? { apiVersion: 'v1', kind: 'Service', metadata } : undefined),
@@ -67,7 +67,7 @@ t.test(
       throw Object.assign(new Error('not permitted'), { code: 'EACCES' });
     };
     for (const service of ['default/web:http', 'default/web:https']) {
-      const onDenied = (deniedService: string) => ports.report(deniedService);
+      const onDenied = (deniedService: string) => deniedPorts.report(deniedService);
       new Binding({ world, log, listen, service, onDenied, address: '127.96.0.9:80' });
     }
     await simulation.run({ untilMs: 10_000, until: () => false });
@@ -79,14 +79,14 @@ t.test(
 
 t.test('at most 4,096 Services with denied ports are remembered', async (t) => {
   const { log } = silentTelemetry(createSimulation({ seed: 1 }).world('a'), 'kube-proxy', 'test');
-  const reported: string[] = [];
-  const ports = new DeniedPorts({
+  const reportedServices: string[] = [];
+  const deniedPorts = new DeniedPorts({
     log,
-    recordEvent: ({ metadata }) => reported.push(metadata.name),
+    recordEvent: ({ metadata }) => reportedServices.push(metadata.name),
     findService: (name) => ({ apiVersion: 'v1', kind: 'Service', metadata: { name } }),
   });
-  for (let index = 0; index <= 4_096; index += 1) ports.report(`web-${index}`);
-  ports.report('web-1');
-  ports.report('web-0');
-  t.strictSame(reported.slice(4_096), ['web-4096', 'web-0']);
+  for (let index = 0; index <= 4_096; index += 1) deniedPorts.report(`web-${index}`);
+  deniedPorts.report('web-1');
+  deniedPorts.report('web-0');
+  t.strictSame(reportedServices.slice(4_096), ['web-4096', 'web-0']);
 });

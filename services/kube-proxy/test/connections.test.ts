@@ -151,25 +151,25 @@ t.test('a UDP flow reports a removed endpoint, a missing response, and a partiti
   await once(client.bind(0, hosts.pod), 'listening');
   t.teardown(() => client.close());
   const { port } = client.address();
-  const rules = (host: string) => [createListener(hosts.proxy, port, [{ host, port, name: host }])];
-  for (const passes of [true, false]) {
+  const listenersTo = (host: string) => [createListener(hosts.proxy, port, [{ host, port, name: host }])];
+  for (const isForwarded of [true, false]) {
     let datagramCount = 0;
     const forwardDatagram = () => {
       datagramCount += 1;
-      if (datagramCount === 1) queueMicrotask(() => proxy.apply(rules(hosts.pod)));
-      return passes;
+      if (datagramCount === 1) queueMicrotask(() => proxy.apply(listenersTo(hosts.pod)));
+      return isForwarded;
     };
     const link = {
       forwardDatagram,
       isUnaffected: () => false,
       scheduleChunk: () => () => 0,
-      resets: () => false,
+      shouldReset: () => false,
       delayMs: () => 0,
       monotonicMs: () => 0,
       wait: () => ({ cancel: () => undefined }),
     };
     const proxy: UdpProxy = new UdpProxy({ ...dependencies, openLink: () => link });
-    proxy.apply(rules(hosts.dead));
+    proxy.apply(listenersTo(hosts.dead));
     await proxy.settled();
     client.send('ping', port, hosts.proxy);
     while (datagramCount === 0) await sleep(5);
@@ -221,7 +221,7 @@ t.test(
     const [socket] = await once(server, 'connection');
     t.equal(String(await once(socket, 'data')), 'hi');
     const owners = new SocketOwners(world.clock);
-    t.strictSame([await owners.podAddressAsync(socketPair), owners.podAddress(socketPair)], ['10.1.2.3', '10.1.2.3']);
+    t.strictSame([await owners.findPodAddressAsync(socketPair), owners.findPodAddress(socketPair)], ['10.1.2.3', '10.1.2.3']);
   },
 );
 
@@ -237,7 +237,7 @@ t.test('a connection that a fault resets is counted as failed', async (t) => {
     forwardDatagram: () => true,
     isUnaffected: () => false,
     scheduleChunk: () => () => 0,
-    resets: () => true,
+    shouldReset: () => true,
     delayMs: () => 0,
     monotonicMs: () => 0,
     wait: () => ({ cancel: () => undefined }),

@@ -263,9 +263,9 @@ t.test(
     proxy.apply([spec]);
     await proxy.settled();
     t.strictSame(proxy.boundAddresses(), []);
-    const program = createServer((socket) => socket.end('pod\n'));
-    t.teardown(() => program.close());
-    await listen(program, podIp, port);
+    const podServer = createServer((socket) => socket.end('pod\n'));
+    t.teardown(() => podServer.close());
+    await listen(podServer, podIp, port);
     while (proxy.boundAddresses().length === 0) await world.timers.sleep(20);
     t.equal(await backendNameAt(port), 'pod');
   },

@@ -19,7 +19,7 @@ const faultTemplates = [
   { kind: 'podLink', reset: true },
 ] as const;
 
-function podFaults(world: World): PodFaults {
+function createPodFaults(world: World): PodFaults {
   const noop = (): undefined => undefined;
   const pods = Object.entries(addresses).map(
     ([name, ip]): Pod => ({
@@ -79,7 +79,7 @@ t.test(
       const simulation = createSimulation({ seed });
       const world = simulation.world('node-1');
       const pick = <T>(items: readonly T[]): T => items[world.random.int(items.length)] ?? assert.fail();
-      const faults = podFaults(world);
+      const faults = createPodFaults(world);
       const activeFaults: DesiredFault<PodNetworkFault>[] = [];
       const observed: object[] = [];
       const expected: object[] = [];
@@ -105,7 +105,7 @@ t.test(
         simulation.schedule(1_000, send);
         simulation.schedule(1_000, send);
         await simulation.run({ untilMs: startMs + 5_000 });
-        observed.push({ datagramsMs, streamMs, resets: tcp.resets('toBackend') });
+        observed.push({ datagramsMs, streamMs, resets: tcp.shouldReset('toBackend') });
         expected.push(expectedEffects(activeFaults));
       }
       t.strictSame(observed, expected, `seed ${seed}`);
@@ -115,7 +115,7 @@ t.test(
 
 t.test('after a fault is healed, queued data is delayed only by the remaining faults', async (t) => {
   const simulation = createSimulation({ seed: 1 });
-  const faults = podFaults(simulation.world('node-1'));
+  const faults = createPodFaults(simulation.world('node-1'));
   const slow = await faults.add('f1', { kind: 'podLink', ...appToDb, bandwidthBytesPerSecond: 10 });
   await faults.add('f2', { kind: 'podDelay', ...appToDb, delayMs: 50 });
   const startMs = simulation.nowMs;

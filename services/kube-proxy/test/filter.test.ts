@@ -18,19 +18,19 @@ const createPod = (name: string, lastOctet: number): Pod => ({
   spec: { nodeName: lastOctet < 100 ? 'node-1' : 'node-2', containers: [] },
   status: { podIP: `10.244.1.${lastOctet}` },
 });
-const policy = (name: string, spec: NetworkPolicySpec): NetworkPolicy => ({
+const createPolicy = (name: string, spec: NetworkPolicySpec): NetworkPolicy => ({
   apiVersion: 'networking.k8s.io/v1',
   kind: 'NetworkPolicy',
   metadata: { name, namespace: 'default' },
   spec,
 });
 const webSelector = { matchLabels: { app: 'web' } };
-const allowWebToDb = policy('db', {
+const allowWebToDb = createPolicy('db', {
   podSelector: { matchLabels: { app: 'db' } },
   ingress: [{ from: [{ podSelector: webSelector }], ports: [{ port: 5432 }] }],
 });
 
-function rules(
+function buildRules(
   policies: readonly NetworkPolicy[],
   pods: readonly Pod[],
   slices: readonly EndpointSlice[] = [],
@@ -45,8 +45,8 @@ function rules(
 
 t.test('a new pod changes elements of sets, but no rules', async (t) => {
   const initialPods = [createPod('db-0', 2), createPod('web-0', 3), createPod('web-1', 104)];
-  const oldTable = rules([allowWebToDb], initialPods);
-  const newTable = rules([allowWebToDb], [...initialPods, createPod('db-1', 4), createPod('web-2', 105)]);
+  const oldTable = buildRules([allowWebToDb], initialPods);
+  const newTable = buildRules([allowWebToDb], [...initialPods, createPod('db-1', 4), createPod('web-2', 105)]);
   const [chain = ''] = [...oldTable.chains.keys()].filter((name) => name !== 'forward');
   const [set = ''] = [...oldTable.sets.keys()].filter((name) => name.startsWith('p') && name !== 'pods');
   t.strictSame(oldTable.chains.get(chain), [`ip saddr @${set} tcp dport 5432 return`, 'drop']);
@@ -64,8 +64,8 @@ t.test('a new pod changes elements of sets, but no rules', async (t) => {
 
 t.test('a changed policy gets a new chain, and the old one is deleted afterwards', async (t) => {
   const pods = [createPod('db-0', 2), createPod('web-0', 3)];
-  const oldTable = rules([allowWebToDb], pods);
-  const newTable = rules([policy('db', { podSelector: {}, ingress: [] })], pods);
+  const oldTable = buildRules([allowWebToDb], pods);
+  const newTable = buildRules([createPolicy('db', { podSelector: {}, ingress: [] })], pods);
   const { apply, cleanUp } = diffTables(table, oldTable, newTable);
   t.match(apply, /^add chain ip kubelab_test (c\w+)\nadd rule ip kubelab_test \1 drop\n/);
   t.match(
@@ -100,7 +100,7 @@ t.test('IPv6 packets between pods get the same rules', async (t) => {
       status: { podIP, podIPs: [{ ip: podIP }, { ip: podIP.replace('10.244.1.', 'fd00::') }] },
     };
   });
-  const ipBlockPolicy = policy('blocks', {
+  const ipBlockPolicy = createPolicy('blocks', {
     podSelector: webSelector,
     ingress: [
       { from: [{ ipBlock: { cidr: '10.244.1.0/24' } }, { ipBlock: { cidr: 'fd00::/64' } }] },
@@ -129,13 +129,13 @@ t.test('IPv6 packets between pods get the same rules', async (t) => {
 });
 
 t.test('a table whose contents are unknown is deleted and recreated in one transaction', async (t) => {
-  const { apply } = diffTables(table, undefined, rules([allowWebToDb], [createPod('db-0', 2)]));
+  const { apply } = diffTables(table, undefined, buildRules([allowWebToDb], [createPod('db-0', 2)]));
   t.match(apply, /^add table ip kubelab_test\ndelete table ip kubelab_test\nadd table ip kubelab_test\n/);
   t.match(apply, /\nadd chain ip kubelab_test forward \{ type filter hook forward /);
 });
 
 t.test('policies for DNS use port 53, whichever port the servers listen on', async (t) => {
-  const allowDns = policy('dns', {
+  const allowDns = createPolicy('dns', {
     podSelector: webSelector,
     policyTypes: ['Egress'],
     egress: [
@@ -156,7 +156,7 @@ t.test('policies for DNS use port 53, whichever port the servers listen on', asy
       { name: 'dns-tcp', port: 10053, protocol: 'TCP' },
     ],
   };
-  const { sets } = rules([allowDns], [createPod('web-0', 3)], [slice]);
+  const { sets } = buildRules([allowDns], [createPod('web-0', 3)], [slice]);
   const portSets = [...sets.values()].filter(({ type }) => type.endsWith('inet_service'));
   t.strictSame(
     portSets.map(({ elements }) => [...elements.keys()]),

@@ -17,7 +17,7 @@ import type { Backend } from '../src/rules/endpoints.js';
 import { type DesiredListener, desiredListeners } from '../src/rules/rules.js';
 
 const world = createRealWorld({ host: 'load-balancer-test' });
-const published = parsePublishedPorts(['30080-30099=127.0.0.1:50080', '31080=127.0.0.1:51080']);
+const publishedPorts = parsePublishedPorts(['30080-30099=127.0.0.1:50080', '31080=127.0.0.1:51080']);
 const nodes = [1, 2, 3].map((node) => ({ name: `node-${node}`, host: `127.32.77.${node}` }));
 
 const createService = (spec: Service['spec'] = {}): Service => ({
@@ -28,7 +28,7 @@ const createService = (spec: Service['spec'] = {}): Service => ({
 });
 
 /** A slice with a pod on each of these nodes. */
-const podsOn = (...nodeNumbers: number[]): EndpointSlice => ({
+const sliceWithPodsOn = (...nodeNumbers: number[]): EndpointSlice => ({
   apiVersion: 'discovery.k8s.io/v1',
   kind: 'EndpointSlice',
   metadata: { name: 'web-1', namespace: 'default', labels: { 'kubernetes.io/service-name': 'web' } },
@@ -45,7 +45,7 @@ function listenerOf(spec: Service['spec'], slice: EndpointSlice): DesiredListene
     services: [createService(spec)],
     slices: [slice],
     nodes,
-    published,
+    publishedPorts,
     host: '127.0.0.1',
   })[0];
 }
@@ -53,13 +53,13 @@ function listenerOf(spec: Service['spec'], slice: EndpointSlice): DesiredListene
 const joinNames = (backends: readonly Backend[] = []) => backends.map(({ name }) => name).join(' ');
 
 t.test('a published NodePort forwards to the nodes that serve it, preferring nodes with pods', async (t) => {
-  const clusterPolicyListener = listenerOf({}, podsOn(1, 1, 3));
+  const clusterPolicyListener = listenerOf({}, sliceWithPodsOn(1, 1, 3));
   t.equal(joinNames(clusterPolicyListener?.backends), 'node-1 node-2 node-3');
   t.equal(joinNames(clusterPolicyListener?.preferred?.backends), 'node-1 node-1 node-3');
-  t.equal(joinNames(listenerOf({ externalTrafficPolicy: 'Local' }, podsOn(2))?.backends), 'node-2');
-  t.strictSame(listenerOf({}, podsOn())?.backends, [], 'no backends without pods');
-  t.equal(listenerOf({ ports: [{ port: 80, nodePort: 30_100 }] }, podsOn(1)), undefined);
-  t.equal(listenerOf({ ports: [{ port: 80, nodePort: 30_081, protocol: 'UDP' }] }, podsOn(1)), undefined);
+  t.equal(joinNames(listenerOf({ externalTrafficPolicy: 'Local' }, sliceWithPodsOn(2))?.backends), 'node-2');
+  t.strictSame(listenerOf({}, sliceWithPodsOn())?.backends, [], 'no backends without pods');
+  t.equal(listenerOf({ ports: [{ port: 80, nodePort: 30_100 }] }, sliceWithPodsOn(1)), undefined);
+  t.equal(listenerOf({ ports: [{ port: 80, nodePort: 30_081, protocol: 'UDP' }] }, sliceWithPodsOn(1)), undefined);
 });
 
 t.test('nodes that are excluded or created manually get no connections', async (t) => {
@@ -77,7 +77,7 @@ t.test('nodes that are excluded or created manually get no connections', async (
 t.test('kube-proxy sends load balancer connections to pods on its node, unless they refuse', async (t) => {
   const [, listener] = desiredListeners({
     services: [createService()],
-    slices: [podsOn(1, 2)],
+    slices: [sliceWithPodsOn(1, 2)],
     nodeName: 'node-2',
     nodePortHosts: ['0.0.0.0'],
     balancerSources: hostCidrs(['172.30.64.15']),
@@ -159,7 +159,7 @@ t.test('the annotation lists the published ports, and unpublished ports get a wa
     { port: 81, nodePort: 32_000 },
     { port: 82 },
   ];
-  const { annotation = '', warnings } = publishStatusOf(createService({ ports }), published);
+  const { annotation = '', warnings } = publishStatusOf(createService({ ports }), publishedPorts);
   t.equal(annotation, '80/TCP=127.0.0.1:50099, 80/UDP=none, 81/TCP=none');
   t.match(warnings, [/80\/UDP .* only TCP/, /81\/TCP .* 32000 is not published\. .* in 30080-30099/]);
   const annotatedService = {
@@ -170,7 +170,7 @@ t.test('the annotation lists the published ports, and unpublished ports get a wa
     ports.map((port) => publishedAddress(annotatedService, port)),
     ['127.0.0.1:50099', undefined, undefined, undefined],
   );
-  t.strictSame(publishStatusOf(createService({ ports: [{ port: 80 }] }), published), {
+  t.strictSame(publishStatusOf(createService({ ports: [{ port: 80 }] }), publishedPorts), {
     annotation: undefined,
     warnings: [],
   });

@@ -106,8 +106,8 @@ t.test('requests of 200 clients succeed while endpoints change', async (t) => {
     await world.timers.sleep(50);
     oldBackend?.close();
   }
-  const [refusing] = backends;
-  refusing?.close();
+  const [refusingBackend] = backends;
+  refusingBackend?.close();
   await world.timers.sleep(100);
   isStopped = true;
   await Promise.all(clients);

@@ -5,8 +5,8 @@ import { createRealWorld, type World } from '@kubelab/world';
 import t from 'tap';
 import { PacketFilter } from '../src/policy/packet-filter.js';
 
-const real = createRealWorld({ host: 'kube-proxy-test' });
-const { log } = silentTelemetry(real, 'kube-proxy', 'test');
+const realWorld = createRealWorld({ host: 'kube-proxy-test' });
+const { log } = silentTelemetry(realWorld, 'kube-proxy', 'test');
 
 /** Returns a Node whose NetworkPolicies condition says whether it can filter packets. */
 const createNode = (status: 'True' | 'False'): Node => ({
@@ -40,9 +40,9 @@ const denyAllIngress: NetworkPolicy = {
 function createFilter(policies: NetworkPolicy[], localNode: Node, exitCodes: number[] = []) {
   const commands: string[] = [];
   const world: World = {
-    ...real,
+    ...realWorld,
     processes: {
-      ...real.processes,
+      ...realWorld.processes,
       run: async ({ command, stdin }) => {
         commands.push(`${command} ${new TextDecoder().decode(stdin).trim()}`);
         const noOutput = new Uint8Array();
@@ -72,8 +72,8 @@ function createFilter(policies: NetworkPolicy[], localNode: Node, exitCodes: num
   /** Applies the policies, and returns the commands since the last call. */
   const apply = async (expectedCount: number) => {
     filter.soon();
-    for (let turn = 0; turn < 1_000 && commands.length < expectedCount; turn += 1) await real.timers.sleep(5);
-    await real.timers.sleep(60);
+    for (let turn = 0; turn < 1_000 && commands.length < expectedCount; turn += 1) await realWorld.timers.sleep(5);
+    await realWorld.timers.sleep(60);
     return commands.splice(0);
   };
   return { filter, apply };

@@ -136,6 +136,6 @@ t.test('the pod of a UDP client is found by the port of its socket', async (t) =
   );
   const owners = new SocketOwners(world.clock);
   const to = { service: { address: clusterIp, port: 53 }, protocol: 'UDP' } as const;
-  t.equal(owners.podAddress({ client: { address: '127.0.0.1', port }, ...to }), '127.64.8.3');
-  t.equal(owners.podAddress({ client: { address: '127.0.0.1', port: 1 }, ...to }), undefined);
+  t.equal(owners.findPodAddress({ client: { address: '127.0.0.1', port }, ...to }), '127.64.8.3');
+  t.equal(owners.findPodAddress({ client: { address: '127.0.0.1', port: 1 }, ...to }), undefined);
 });

@@ -20,17 +20,17 @@ t.test('an unresponsive peer has the same effect with and without the proxy', { 
     t.pass(t.name, { skip: 'needs user namespaces and iproute2' });
     return;
   }
-  const program = fileURLToPath(new URL('silent-host.js', import.meta.url));
-  const { stdout } = await promisify(execFile)('unshare', [...unshareFlags, process.execPath, program], {
+  const helperPath = fileURLToPath(new URL('silent-host.js', import.meta.url));
+  const { stdout } = await promisify(execFile)('unshare', [...unshareFlags, process.execPath, helperPath], {
     timeout,
   });
-  const { direct = {}, ...proxied }: SilenceReport = JSON.parse(stdout);
+  const { direct = {}, ...proxiedResults }: SilenceReport = JSON.parse(stdout);
   // Of the eight kinds of client, four time out during the outage and four survive it.
   t.strictSame(
     Object.values(direct).map(({ outcome }) => normalizeOutcome(outcome)),
     [...Array(4).fill('ETIMEDOUT'), ...Array(4).fill('survived')],
   );
-  for (const [path, results] of Object.entries(proxied)) {
+  for (const [path, results] of Object.entries(proxiedResults)) {
     for (const [client, expected] of Object.entries(direct)) {
       const { outcome, afterMs = 0 } = results[client] ?? {};
       const title = `${path}; ${client}: ${outcome} after ${afterMs} ms, directly after ${expected.afterMs} ms`;

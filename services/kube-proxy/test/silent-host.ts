@@ -56,7 +56,7 @@ const runIpCommands = (pid: number | undefined, ...lines: string[]) =>
   execFileSync('nsenter', [`--net=/proc/${pid}/ns/net`, 'ip', '-batch', '-'], {
     input: `${lines.join('\n')}\n`,
   });
-const plugIn = (pid: number | undefined, host: number) =>
+const bringLinkUp = (pid: number | undefined, host: number) =>
   runIpCommands(
     pid,
     'link set lo up',
@@ -65,8 +65,8 @@ const plugIn = (pid: number | undefined, host: number) =>
     `addr replace fd09::${host}/64 dev eth0 nodad`,
   );
 runIpCommands(process.pid, `link add eth0 type veth peer name eth0 netns ${remoteHost.pid}`);
-plugIn(process.pid, 1);
-plugIn(remoteHost.pid, 2);
+bringLinkUp(process.pid, 1);
+bringLinkUp(remoteHost.pid, 2);
 // Neighbour discovery may take longer than the proxy's connect timeout on a new link.
 await once(connect(7000, 'fd09::2').end().resume(), 'close');
 
@@ -80,7 +80,7 @@ const link: Link = {
     return this.delayMs(way) === 0;
   },
   scheduleChunk: () => () => 0,
-  resets: () => false,
+  shouldReset: () => false,
   forwardDatagram: () => false,
   wait: (_waitMs, then) => world.timers.setTimeout(then, 100),
   monotonicMs: () => performance.now(),
@@ -158,7 +158,7 @@ mirror.sync();
 runIpCommands(remoteHost.pid, 'link set eth0 down');
 const allObserved = Promise.all(observers.map((start) => start()));
 await sleep(outageMs);
-plugIn(remoteHost.pid, 2);
+bringLinkUp(remoteHost.pid, 2);
 isDisconnected = false;
 mirror.sync();
 await Promise.race([allObserved, sleep(50_000)]);

@@ -5,7 +5,7 @@ import { csiPaths } from './csi/paths.js';
 import { runSilenceScript, stopResets } from './faults/dead-node.js';
 import { faultFileOf, readFaultFile } from './faults/fault-file.js';
 import { Freezer } from './faults/freezer.js';
-import { removeCuts } from './faults/packet-cuts.js';
+import { removePartitions } from './faults/packet-cuts.js';
 import { removeMemoryVolumes } from './pod/volumes/empty-dir.adapter.js';
 import { interruptedFile } from './runtime/container-file.js';
 import type { PodSandbox } from './runtime/cri.js';
@@ -14,7 +14,7 @@ import { unmountBelow } from './runtime/mounts.adapter.js';
 import { killPodProcesses, tearDownNamespaceNode } from './runtime/namespace/end-node.js';
 import { listFolder, readRecord, writeRecord } from './runtime/process/files.js';
 import { podInterfaceOf, removePodAddress } from './runtime/process/network.js';
-import { recordedProcess } from './runtime/recorded.js';
+import { readRecordedProcess } from './runtime/recorded.js';
 import { endRemoteNode, stopRemotePod } from './runtime/remote/node.js';
 import { readSandbox } from './runtime/sandbox-record.js';
 
@@ -55,7 +55,7 @@ export async function stopAllPods(world: World, options: StopOptions): Promise<s
   const warning = await killAllPods(world, options, keepsNetwork);
   await new Freezer(world, dataDirectory).thaw(() => true);
   if (faultFile !== undefined && !keepsPartitions) {
-    if (hasPartitions) await removeCuts(world, dataDirectory).catch(recordProblem);
+    if (hasPartitions) await removePartitions(world, dataDirectory).catch(recordProblem);
     if (problems.length === 0) await world.disk.remove(faultFileOf(dataDirectory));
   }
   return [warning, ...problems].filter(Boolean).join('; ') || undefined;
@@ -124,7 +124,7 @@ async function killShims(world: World, podDirectory: string): Promise<ProcessRef
       `${containersDirectory}/${name}/container.json`,
     );
     // If the kubelet exited before it recorded the shim, use the record that the shim itself wrote.
-    const shim = containerRecord?.process ?? (await recordedProcess(world, `${containersDirectory}/${name}/shim`));
+    const shim = containerRecord?.process ?? (await readRecordedProcess(world, `${containersDirectory}/${name}/shim`));
     if (shim === undefined) continue;
     if (await world.processes.signal(shim, 'SIGKILL', { group: true })) killedShims.push(shim);
   }

@@ -36,7 +36,7 @@ export function createImageService(images: ImageManager): WireService {
     stream: {
       'images.load': async (stream, { head }) => {
         const { path, isFolder, name } = propertiesOf(head);
-        const file = { path: requireString(path), isFolder: isFolder === true, read: readerOf(stream) };
+        const file = { path: requireString(path), isFolder: isFolder === true, read: createRemoteFileReader(stream) };
         const imageName = typeof name === 'string' ? name : undefined;
         stream.send(await respond(async () => ({ names: await images.load(file, imageName) })));
       },
@@ -57,7 +57,7 @@ async function respond(work: () => Promise<object>): Promise<Message> {
   }
 }
 
-function readerOf(stream: WireStream): ImageFile['read'] {
+function createRemoteFileReader(stream: WireStream): ImageFile['read'] {
   const messages = stream[Symbol.asyncIterator]();
   return async function* read(relativePath) {
     stream.send({ head: { read: relativePath }, payload: noBytes });

@@ -4,7 +4,7 @@ export { createImageService } from './image-service.js';
 export { readMachine } from './machine/machine.adapter.js';
 export { nodeLabels } from './node/labels.js';
 export { parseTaint } from './node/taints.js';
-export { prepareImagesProgram } from './prepare-images.js';
+export { prepareImagesProgramPath } from './prepare-images.js';
 export type { ContainerRuntime } from './runtime/cri.js';
 export { findOciRuntimes, ociRuntimeAdvice } from './runtime/namespace/host/oci-runtimes.js';
 export {

@@ -58,7 +58,7 @@ export async function selfTestContainers(world: World, options: SelfTestOptions)
     serviceCidr: '10.96.0.0/16',
   });
   const containerId = await startContainer(runtime);
-  await requireExec(runtime, containerId);
+  await assertExecWorks(runtime, containerId);
   const terminalProblem = options.terminal ? await tryTerminal(runtime, containerId) : undefined;
   await runtime.RemovePodSandbox(testName);
   return {
@@ -96,7 +96,7 @@ async function startContainer(runtime: ContainerRuntime): Promise<string> {
   return containerId;
 }
 
-async function requireExec(runtime: ContainerRuntime, containerId: string): Promise<void> {
+async function assertExecWorks(runtime: ContainerRuntime, containerId: string): Promise<void> {
   const { exitCode, output, timedOut } = await runtime.ExecSync(containerId, ['echo', testName], execTimeoutMs);
   if (timedOut)
     throw new RuntimeError(`a command in a container did not finish within ${execTimeoutMs / 1000} s`);

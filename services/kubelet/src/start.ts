@@ -38,7 +38,7 @@ import type { NodeOverrides } from './node/node-flags.js';
 import { NodeRoutes, type NodeRoutesOptions } from './node/routes.js';
 import { NodeShutdown, type ShutdownPeriods } from './node/shutdown.js';
 import { Backoff } from './pod/containers/backoff.js';
-import { type ClusterDns, podDns } from './pod/sources/dns.js';
+import { type ClusterDns, buildPodDns } from './pod/sources/dns.js';
 import { PodCertificates } from './pod/sources/pod-certificates.js';
 import { PodSyncLoop } from './pod/sync-loop.js';
 import { findNewestLogFiles } from './pod/volumes/node-logs.adapter.js';
@@ -53,7 +53,7 @@ import type { NodeIpv6Config } from './runtime/second-family.js';
 import { statsIntervalMs } from './stats/collector.js';
 import { KubeletMetrics } from './stats/kubelet-metrics.js';
 import { type NodeStats, createNodeStats } from './stats/node-stats.js';
-import { prometheusResponse, resourceMetrics } from './stats/pages.js';
+import { prometheusResponse, formatResourceMetrics } from './stats/pages.js';
 import { usageReport } from './stats/snapshot.js';
 import { LogCatalogue } from './streaming/log-catalogue.js';
 import { createLogShipmentService } from './streaming/log-shipment.js';
@@ -170,7 +170,7 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
     localVolumeDirectory: config.localVolumeDirectory,
     csi,
     certificates: new PodCertificates({ world, client, events }),
-    rejects: () => shutdown.hasStarted,
+    isShuttingDown: () => shutdown.hasStarted,
     metrics,
     started: (ids) => stats.started(ids),
     dnsOf: (pod) => resolvePodDns(world, config, pod),
@@ -192,8 +192,8 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
   const nodeOptions = { ...shared, podCidrs, kubeletPort, machine, dataDirectory, thresholds, runtimeInfo };
   const heartbeat = new Heartbeat({ ...nodeOptions, capacity: allocatable, traits: config.traits });
   const networkReconcilers = createNetworkReconcilers(shared, config, podNetwork);
-  const periods = config.shutdown ?? noGracefulShutdown;
-  const shutdown = createNodeShutdown({ world, log, runtime, pods, heartbeat, periods });
+  const shutdownPeriods = config.shutdown ?? noGracefulShutdown;
+  const shutdown = createNodeShutdown({ world, log, runtime, pods, heartbeat, shutdownPeriods });
   const housekeeping = new Housekeeping({ ...nodeOptions, runtime, pods, stats, metrics, imageGc: config.imageGc });
   await csi.start();
   housekeeping.start();
@@ -204,8 +204,8 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
   return {
     address: server.address,
     role: () => 'serving',
-    ready: () => pods.synced && heartbeat.registered,
-    stopGraceMs: periods.shutdownGracePeriodMs + stopMarginMs,
+    ready: () => pods.synced && heartbeat.isRegistered,
+    stopGraceMs: shutdownPeriods.shutdownGracePeriodMs + stopMarginMs,
     stop: async () => {
       metrics.shutdownStart.set({}, world.clock.nowMs() / 1000);
       await shutdown.run();
@@ -231,14 +231,14 @@ function createMachineControl(
   world: World,
   config: KubeletConfig,
   { freezer }: NodeFaults,
-): Pick<RunningComponent, 'killPods' | 'pauseMachine'> {
+): Pick<RunningComponent, 'killPods' | 'setPodsPaused'> {
   const { dataDirectory, network, telemetry } = config;
   return {
     killPods: async () => {
       const problem = await stopAllPods(world, { dataDirectory, network, keepsPartitions: true });
       if (problem !== undefined) telemetry.log.warn({ dataDirectory }, problem);
     },
-    pauseMachine: (isPaused) => (isPaused ? freezer.pauseNode() : freezer.resumeNode()),
+    setPodsPaused: (isPaused) => (isPaused ? freezer.pauseNode() : freezer.resumeNode()),
   };
 }
 
@@ -266,7 +266,7 @@ async function openNodeRuntime(
 async function resolvePodDns(world: World, config: KubeletConfig, pod: Pod) {
   const { resolvConf = '/etc/resolv.conf', clusterDns = noClusterDns } = config;
   const isolatedPods = config.runtime === 'namespace' || config.runtimeSocket !== undefined;
-  return podDns(pod, { isolatedPods, ...clusterDns }, await readResolvConf(world, resolvConf));
+  return buildPodDns(pod, { isolatedPods, ...clusterDns }, await readResolvConf(world, resolvConf));
 }
 
 /**
@@ -333,13 +333,13 @@ function createNodeShutdown(dependencies: {
   readonly runtime: ContainerRuntime;
   readonly pods: PodSyncLoop;
   readonly heartbeat: Heartbeat;
-  readonly periods: ShutdownPeriods;
+  readonly shutdownPeriods: ShutdownPeriods;
 }): NodeShutdown {
-  const { world, log, runtime, pods, heartbeat, periods } = dependencies;
+  const { world, log, runtime, pods, heartbeat, shutdownPeriods } = dependencies;
   return new NodeShutdown({
     world,
     log,
-    ...periods,
+    ...shutdownPeriods,
     listPods: () => pods.pods(),
     terminate: (pod, graceMs) => pods.manager.shutDown(pod, graceMs),
     countRunningContainers: async (pod) =>
@@ -367,7 +367,7 @@ function createKubeletService(
     findNewestLogFiles(await dependencies.runtime.ListPodSandbox(), await dependencies.runtime.ListContainers()),
   );
   const pages = {
-    '/metrics/resource': async () => prometheusResponse(resourceMetrics(await snapshot())),
+    '/metrics/resource': async () => prometheusResponse(formatResourceMetrics(await snapshot())),
     '/metrics/cadvisor': async () => prometheusResponse(await dependencies.stats.cadvisorText()),
   };
   return {

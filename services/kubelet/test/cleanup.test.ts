@@ -76,9 +76,9 @@ t.test('pods stopped with their node always restart immediately; failing pods st
   }
   await eventually('it runs', () => mainStatus()?.restartCount === 4 && mainStatus()?.state?.running);
   t.match(mainStatus()?.lastState?.terminated, { exitCode: 137 });
-  t.notOk(api.reasons().includes('BackOff'));
+  t.notOk(api.eventReasons().includes('BackOff'));
   api.putPod(shellPod('fails', 'exit 1'));
-  await eventually('the failing pod backs off', () => api.reasons().includes('BackOff'));
+  await eventually('the failing pod backs off', () => api.eventReasons().includes('BackOff'));
 });
 
 t.test('after a node restart, a pod runs its init containers again, even in a moved folder', async (t) => {

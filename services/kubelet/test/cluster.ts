@@ -7,7 +7,7 @@ import { Client, EventRecorder } from '@kubelab/client';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createRealWorld, type World } from '@kubelab/world';
 import { Backoff } from '../src/pod/containers/backoff.js';
-import { podDns } from '../src/pod/sources/dns.js';
+import { buildPodDns } from '../src/pod/sources/dns.js';
 import { PodSyncLoop } from '../src/pod/sync-loop.js';
 import { removeMemoryVolumes } from '../src/pod/volumes/empty-dir.adapter.js';
 import type { ContainerRuntime } from '../src/runtime/cri.js';
@@ -88,7 +88,7 @@ export async function startKubeletOn<R extends ContainerRuntime>(
     manifestDirectory: undefined,
     metrics,
     dnsOf: async (pod) =>
-      podDns(pod, { servers: [], domain: 'cluster.local' }, await readResolvConf(world, '/etc/resolv.conf')),
+      buildPodDns(pod, { servers: [], domain: 'cluster.local' }, await readResolvConf(world, '/etc/resolv.conf')),
   });
   loop.start();
   const stop = async () => {

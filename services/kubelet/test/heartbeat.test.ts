@@ -24,30 +24,30 @@ function setUp(t: Test) {
     runtimeInfo: { handlers: [], version: 'test://1', conditions: [] },
   });
   t.teardown(() => heartbeat.stop());
-  const readyStatus = async () => {
+  const getReadyStatus = async () => {
     const { status } = await client.for<Node>(nodeKind).get(undefined, 'node-1');
     return status?.conditions?.find(({ type }) => type === 'Ready')?.status;
   };
-  return { api, heartbeat, readyStatus };
+  return { api, heartbeat, getReadyStatus };
 }
 
 t.test('registration is retried until the API accepts it', async (t) => {
-  const { api, heartbeat, readyStatus } = setUp(t);
-  api.refuse = (method) => (method === 'POST' ? 500 : undefined);
+  const { api, heartbeat, getReadyStatus } = setUp(t);
+  api.injectError = (method) => (method === 'POST' ? 500 : undefined);
   heartbeat.start();
   await eventually('a second attempt', () => api.writeCount('POST nodes') >= 2);
-  t.equal(heartbeat.registered, false);
-  api.refuse = undefined;
-  await eventually('registered', () => heartbeat.registered);
-  t.equal(await readyStatus(), 'True');
+  t.equal(heartbeat.isRegistered, false);
+  api.injectError = undefined;
+  await eventually('registered', () => heartbeat.isRegistered);
+  t.equal(await getReadyStatus(), 'True');
   t.hasStrict(api.get('leases', 'kube-node-lease/node-1'), { spec: { holderIdentity: 'node-1' } });
 });
 
 t.test('a shutdown continues if the API fails, and otherwise marks the node as not ready', async (t) => {
-  const { api, heartbeat, readyStatus } = setUp(t);
-  api.refuse = () => 500;
+  const { api, heartbeat, getReadyStatus } = setUp(t);
+  api.injectError = () => 500;
   await t.resolves(heartbeat.shutDown());
-  api.refuse = undefined;
+  api.injectError = undefined;
   await heartbeat.shutDown();
-  t.equal(await readyStatus(), 'False');
+  t.equal(await getReadyStatus(), 'False');
 });

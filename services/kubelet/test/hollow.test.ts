@@ -4,7 +4,7 @@ import type { Node, Pod } from '@kubelab/api';
 import { Client, EventRecorder } from '@kubelab/client';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createSimulation, type Simulation, type World } from '@kubelab/world';
-import { periodMs } from '@kubelab/world/duration';
+import { parsePeriodMs } from '@kubelab/world/duration';
 import t from 'tap';
 import { boundedTransport } from '../src/hollow/bounded-transport.js';
 import { HollowNodes, hollowNodeSpecs } from '../src/hollow/hollow-nodes.js';
@@ -27,7 +27,7 @@ interface HollowCluster {
   setRules(data: Record<string, string>): void;
   pod(name: string): Pod | undefined;
   addPod(name: string, options?: { annotations?: Record<string, string>; node?: number; spec?: object }): void;
-  remove(name: string): void;
+  deletePod(name: string): void;
   /** Advances virtual time. */
   advanceTime(ms: number): Promise<void>;
   stop(): void;
@@ -85,7 +85,7 @@ function startFleet(
       const basePod = { apiVersion: 'v1', kind: 'Pod', metadata };
       api.putPod({ ...basePod, spec: { nodeName: `hollow-${node}`, containers, ...spec } });
     },
-    remove: (name) => api.deletePod(name, world.clock.nowMs()),
+    deletePod: (name) => api.deletePod(name, world.clock.nowMs()),
     advanceTime: async (ms) => {
       // An empty event advances the time even if nothing else is scheduled.
       simulation.schedule(ms, () => {});
@@ -101,13 +101,13 @@ function startFleet(
 }
 
 const mainStatus = (pod: Pod | undefined) => pod?.status?.containerStatuses?.[0];
-const readyOf = (pod: Pod | undefined) =>
+const readyStatusOf = (pod: Pod | undefined) =>
   pod?.status?.conditions?.find(({ type }) => type === 'Ready')?.status;
 
 t.test("durations are parsed, and annotations set a container's run time and exit code", async (t) => {
   const durations = { '250ms': 250, '1m30s': 90_000, '1.5s': 1_500, '0': 0, '1h': 3_600_000 };
-  for (const [text, ms] of Object.entries(durations)) t.equal(periodMs(text), ms, text);
-  for (const text of ['', '5', 's', '5s x', '-1s']) t.equal(periodMs(text), undefined, text);
+  for (const [text, ms] of Object.entries(durations)) t.equal(parsePeriodMs(text), ms, text);
+  for (const text of ['', '5', 's', '5s x', '-1s']) t.equal(parsePeriodMs(text), undefined, text);
   const defaultLifecycle = { runMs: Number.POSITIVE_INFINITY, exitCode: 0, readyMs: 0, stopMs: 0 };
   t.match(lifecycleOf({}, 'main', 0), defaultLifecycle);
   const annotations = {
@@ -123,38 +123,38 @@ t.test("durations are parsed, and annotations set a container's run time and exi
 t.test('the timing wheel runs due tasks in order and once, and has no timer when it is empty', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const wheel = new TimingWheel(simulation.world('wheel'));
-  const ran: string[] = [];
-  const recordRun = (name: string) => () => void ran.push(`${name}@${simulation.nowMs}`);
+  const executedTasks: string[] = [];
+  const recordRun = (name: string) => () => void executedTasks.push(`${name}@${simulation.nowMs}`);
   wheel.schedule(1_000, recordRun('b'));
   wheel.schedule(250, recordRun('a'));
   wheel.schedule(500, recordRun('cancelled')).cancel();
   await simulation.run({ untilMs: 5_000 });
-  t.strictSame(ran, ['a@300', 'b@1000']);
+  t.strictSame(executedTasks, ['a@300', 'b@1000']);
   const { events } = simulation;
   await simulation.run({ untilMs: 100_000 });
   t.equal(simulation.events, events, 'an empty wheel sets no timer');
   wheel.schedule(100, recordRun('late'));
   await simulation.run({ untilMs: simulation.nowMs + 1_000 });
-  t.equal(ran.length, 3);
+  t.equal(executedTasks.length, 3);
 });
 
 t.test('nodes are registered, and their lease renewals are spread evenly over time', async (t) => {
   const cluster = startFleet(200);
   await cluster.advanceTime(minuteMs);
-  t.ok(cluster.nodes.registered);
+  t.ok(cluster.nodes.allRegistered);
   t.equal(cluster.api.list('nodes').length, 200);
   const [firstLease] = cluster.api.list('leases');
   t.ok(firstLease);
   const writesBefore = cluster.api.writes.length;
-  const perSecond: number[] = [];
+  const writesPerSecond: number[] = [];
   for (let second = 0; second < 20; second += 1) {
     const writesAtStart = cluster.api.writes.length;
     await cluster.advanceTime(1_000);
-    perSecond.push(cluster.api.writes.length - writesAtStart);
+    writesPerSecond.push(cluster.api.writes.length - writesAtStart);
   }
   const total = cluster.api.writes.length - writesBefore;
   t.ok(total >= 390 && total <= 410, `one lease each 10 s: ${total} in 20 s`);
-  t.ok(Math.max(...perSecond) < 60, `no second has far more than the average of 20: ${perSecond.join(' ')}`);
+  t.ok(Math.max(...writesPerSecond) < 60, `no second has far more than the average of 20: ${writesPerSecond.join(' ')}`);
   cluster.stop();
 });
 
@@ -227,9 +227,9 @@ t.test("a pod runs with an IP from its node's CIDR after one status write, then 
   cluster.addPod('web', { node: 2 });
   await cluster.advanceTime(1_000);
   t.match(cluster.pod('web')?.status, { phase: 'Running', podIP: /^10\.128\.2\.\d+$/, hostIP: '127.0.0.1' });
-  t.equal(readyOf(cluster.pod('web')), 'True', 'probes do not delay a hollow pod');
+  t.equal(readyStatusOf(cluster.pod('web')), 'True', 'probes do not delay a hollow pod');
   t.equal(cluster.api.writeCount('PATCH pods/status'), 1);
-  cluster.remove('web');
+  cluster.deletePod('web');
   await cluster.advanceTime(1_000);
   t.equal(cluster.pod('web'), undefined);
   cluster.stop();
@@ -252,10 +252,10 @@ t.test('hollow pods follow their start, readiness and stop delays', async (t) =>
   t.equal(cluster.pod('default')?.status?.phase, 'Running');
   await cluster.advanceTime(9_000);
   t.equal(cluster.pod('slow')?.status?.phase, 'Running');
-  t.equal(readyOf(cluster.pod('slow')), 'False');
+  t.equal(readyStatusOf(cluster.pod('slow')), 'False');
   await cluster.advanceTime(7_000);
-  t.equal(readyOf(cluster.pod('slow')), 'True');
-  cluster.remove('lingers');
+  t.equal(readyStatusOf(cluster.pod('slow')), 'True');
+  cluster.deletePod('lingers');
   await cluster.advanceTime(7_000);
   t.ok(cluster.pod('lingers'));
   await cluster.advanceTime(2_000);
@@ -281,15 +281,15 @@ t.test('hollow containers complete, fail, and restart with back-off', async (t) 
   });
   t.equal(cluster.pod('initialized')?.status?.phase, 'Running');
   // Kubernetes restarts immediately the first time, then after 10 s and 20 s.
-  const restarts = () => mainStatus(cluster.pod('twice'))?.restartCount;
-  t.equal(restarts(), 1);
+  const getRestartCount = () => mainStatus(cluster.pod('twice'))?.restartCount;
+  t.equal(getRestartCount(), 1);
   t.match(mainStatus(cluster.pod('twice'))?.state, { waiting: { reason: 'CrashLoopBackOff' } });
   await cluster.advanceTime(9_000);
-  t.equal(restarts(), 2);
+  t.equal(getRestartCount(), 2);
   await cluster.advanceTime(15_000);
-  t.equal(restarts(), 2);
+  t.equal(getRestartCount(), 2);
   await cluster.advanceTime(8_000);
-  t.equal(restarts(), 3);
+  t.equal(getRestartCount(), 3);
   await cluster.advanceTime(10 * minuteMs);
   t.match(mainStatus(cluster.pod('twice')), { restartCount: 3, ready: true });
   cluster.stop();
@@ -327,11 +327,11 @@ t.test('rules decide how new pods behave', async (t) => {
     lastState: { terminated: { exitCode: 137, reason: 'OOMKilled' } },
   });
   t.equal(mainStatus(cluster.pod('missing'))?.state?.waiting?.reason, 'ImagePullBackOff');
-  t.equal(readyOf(cluster.pod('other')), 'True', 'a pod with the same image but no rule is ready');
+  t.equal(readyStatusOf(cluster.pod('other')), 'True', 'a pod with the same image but no rule is ready');
   t.equal(cluster.pod('job')?.status?.phase, 'Running');
   cluster.setRules({});
   await cluster.advanceTime(minuteMs);
-  for (const name of ['slow', 'crashes', 'missing']) t.equal(readyOf(cluster.pod(name)), 'True', name);
+  for (const name of ['slow', 'crashes', 'missing']) t.equal(readyStatusOf(cluster.pod(name)), 'True', name);
   t.equal(cluster.pod('job')?.status?.phase, 'Succeeded');
   cluster.stop();
 });
@@ -349,7 +349,7 @@ t.test('rules and annotations change pods that already run', async (t) => {
   );
   cluster.setRules({ b: '[{ ready: false }]', a: '[{ ready: true }]', c: '[{ redy: true }]' });
   await cluster.advanceTime(2_000);
-  t.equal(readyOf(cluster.pod('web')), 'False');
+  t.equal(readyStatusOf(cluster.pod('web')), 'False');
   t.match(cluster.warnings, [/key 'c' .* unknown field 'redy'/]);
   const annotations = { 'hollow.kubelab.dev/ready': 'true', 'hollow.kubelab.dev/failures': '1' };
   cluster.api.changePod('web', (pod) => ({ ...pod, metadata: { ...pod.metadata, annotations } }));

@@ -26,7 +26,7 @@ export class PodApi extends MemoryApi {
   }
 
   /** The reasons of the events written so far. */
-  reasons(): string[] {
+  eventReasons(): string[] {
     return this.events.map(({ reason }) => reason);
   }
 }

@@ -21,8 +21,8 @@ t.test('a node routes to other nodes only, retries on failure, and restores a de
     const stderr = new TextEncoder().encode('RTNETLINK answers: Network is unreachable');
     return { exitCode, signal: null, stdout: new Uint8Array(0), stderr, timedOut: false };
   };
-  const { spawn, spawnInteractive, reference, isAlive, signal } = world.processes;
-  const processes = { spawn, spawnInteractive, reference, isAlive, signal, run };
+  const { spawn, spawnInteractive, referenceOf, isAlive, signal } = world.processes;
+  const processes = { spawn, spawnInteractive, referenceOf, isAlive, signal, run };
   const nodeList = { metadata: { resourceVersion: '1' }, items: [makeNode('node-1', 1), makeNode('node-2', 2)] };
   const neverResolves = new Promise<never>(() => {});
   const client = new Client({

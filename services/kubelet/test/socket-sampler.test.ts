@@ -18,7 +18,7 @@ const peerIp = '127.96.9.2';
  * The program that acts as the pod. It runs an echo server on an IPv4-mapped IPv6 address, as Java servers
  * do, and pipes its stdin and stdout through a connection to the peer.
  */
-const program = `
+const podScript = `
   const server = net.createServer((socket) => socket.pipe(socket)).listen(0, '::ffff:${podIp}', () => {
     console.log(String(server.address().port));
     process.stdin.pipe(net.connect(process.argv[1], '${peerIp}')).pipe(process.stdout);
@@ -48,12 +48,12 @@ t.test('a read without a full scan still updates listeners and known connections
 });
 
 t.test("a pod's listeners, flows and stalls come from the kernel", async (t) => {
-  const peer = createServer().listen(0, peerIp);
-  await once(peer, 'listening');
-  const peerPort = Number(propertiesOf(peer.address()).port);
-  const podProcess = spawn(process.execPath, ['-e', program, String(peerPort)]);
-  const [[printed], [socketFromPod]] = await Promise.all([once(podProcess.stdout, 'data'), once(peer, 'connection')]);
-  const port = Number(printed);
+  const peerServer = createServer().listen(0, peerIp);
+  await once(peerServer, 'listening');
+  const peerPort = Number(propertiesOf(peerServer.address()).port);
+  const podProcess = spawn(process.execPath, ['-e', podScript, String(peerPort)]);
+  const [[portOutput], [socketFromPod]] = await Promise.all([once(podProcess.stdout, 'data'), once(peerServer, 'connection')]);
+  const port = Number(portOutput);
   const socketToPod = connect({ host: podIp, port, localAddress: peerIp });
   const world = createRealWorld({ host: 'node-1' });
   const sandbox = { id: 'u', uid: 'u', namespace: 'default', name: 'db', ip: podIp };
@@ -71,7 +71,7 @@ t.test("a pod's listeners, flows and stalls come from the kernel", async (t) => 
   t.teardown(() => {
     sampler.stop();
     for (const socket of [socketToPod, socketFromPod]) socket.destroy();
-    peer.close();
+    peerServer.close();
     podProcess.kill();
   });
   const sampleFlows = async () => {

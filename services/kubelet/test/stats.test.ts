@@ -2,22 +2,22 @@ import t from 'tap';
 import { readCgroupPressure } from '../src/runtime/namespace/cgroups/cgroup-details.js';
 import { parseStat } from '../src/runtime/process/proc.adapter.js';
 import { processUsageOf } from '../src/runtime/process/stats.js';
-import { formatKubeletMetrics, resourceMetrics, statsSummary } from '../src/stats/pages.js';
+import { formatKubeletMetrics, formatResourceMetrics, statsSummary } from '../src/stats/pages.js';
 import { type StatsSnapshot, usageReport } from '../src/stats/snapshot.js';
 import { eventually, freshDirectory, mainContainerStatus, PodApi, shellPod, startKubelet } from './cluster.js';
 
 t.test('the stat line in /proc is parsed, whatever the name of the command', async (t) => {
   const fields = ['S', 7, 42, 42, 0, -1, 0, 0, 0, 0, 0, 150, 50, 30, 20, 20, 0, 1, 0, 9, 1e6, 256, 1];
-  const expectedRow = { pid: 42, parent: 7, session: 42, cpuNanoSeconds: 2.5e9, rssBytes: 2 ** 20 };
+  const expectedRow = { pid: 42, parentPid: 7, session: 42, cpuNanoSeconds: 2.5e9, rssBytes: 2 ** 20 };
   for (const name of ['sh', 'a b', ') (', ''])
     t.strictSame(parseStat(`42 (${name}) ${fields.join(' ')}`), expectedRow, name);
   t.equal(parseStat(''), undefined);
 });
 
 t.test('the usage of a container includes its process sessions and their descendants', async (t) => {
-  const makeProcessRow = (pid: number, parent: number, session: number) => ({
+  const makeProcessRow = (pid: number, parentPid: number, session: number) => ({
     pid,
-    parent,
+    parentPid,
     session,
     cpuNanoSeconds: 10 ** (pid % 10),
     rssBytes: 1,
@@ -63,9 +63,9 @@ t.test('the summary and the metrics endpoints report the same snapshot', async (
     ],
   });
   const labels = 'container="web",namespace="default",pod="web"';
-  t.match(resourceMetrics(snapshot), `\ncontainer_cpu_usage_seconds_total{${labels}} 2\n`);
-  t.match(resourceMetrics(snapshot), '\nnode_memory_working_set_bytes 1307\n');
-  t.match(resourceMetrics(snapshot), '\npod_cpu_usage_seconds_total{namespace="default",pod="web"} 3\n');
+  t.match(formatResourceMetrics(snapshot), `\ncontainer_cpu_usage_seconds_total{${labels}} 2\n`);
+  t.match(formatResourceMetrics(snapshot), '\nnode_memory_working_set_bytes 1307\n');
+  t.match(formatResourceMetrics(snapshot), '\npod_cpu_usage_seconds_total{namespace="default",pod="web"} 3\n');
   t.match(formatKubeletMetrics(snapshot), '\nkubelet_running_containers{container_state="running"} 2\n');
 });
 

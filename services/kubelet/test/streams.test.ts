@@ -172,17 +172,17 @@ t.test('exec with a TTY echoes input, applies resizes and sets TERM', async (t) 
 
 t.test('exec commands are stopped when their container stops or their client disconnects', async (t) => {
   const kubelet = await startWithPod(t, 'ends', 'sleep 60', { restartPolicy: 'Never' });
-  const pidOf = async (caller: Caller) => {
+  const waitForProcess = async (caller: Caller) => {
     const pid = Number(
       await eventually('the command prints its pid', () => caller.receivedText(channels.stdout) || undefined),
     );
-    const reference = await world.processes.reference(pid);
-    if (reference === undefined) throw new Error(`${pid} does not run`);
-    return reference;
+    const processRef = await world.processes.referenceOf(pid);
+    if (processRef === undefined) throw new Error(`${pid} does not run`);
+    return processRef;
   };
   const command = ['sh', '-c', 'echo $$; exec sleep 60'];
   const disconnectedExec = openStream(kubelet, 'kubelet.exec', execRequest('ends', command));
-  const disconnectedProcess = await pidOf(disconnectedExec.caller);
+  const disconnectedProcess = await waitForProcess(disconnectedExec.caller);
   disconnectedExec.caller.disconnect();
   await disconnectedExec.served;
   for (let attempt = 0; attempt < 100 && (await world.processes.isAlive(disconnectedProcess)); attempt += 1)
@@ -193,11 +193,11 @@ t.test('exec commands are stopped when their container stops or their client dis
   );
 
   const connectedExec = openStream(kubelet, 'kubelet.exec', execRequest('ends', command));
-  const pid = await pidOf(connectedExec.caller);
+  const connectedProcess = await waitForProcess(connectedExec.caller);
   const [container] = await kubelet.runtime.ListContainers();
   await kubelet.runtime.StopContainer(container?.id ?? '', 0);
   await connectedExec.served;
-  t.notOk(await world.processes.isAlive(pid), 'the command exits when its container stops');
+  t.notOk(await world.processes.isAlive(connectedProcess), 'the command exits when its container stops');
   t.match(connectedExec.caller.receivedText(channels.error), /"ExitCode","message":"137"/);
 });
 
@@ -215,13 +215,13 @@ t.test('a restarted kubelet kills the exec commands of the previous process', as
   const pid = Number(
     await eventually('the command prints its pid', () => caller.receivedText(channels.stdout) || undefined),
   );
-  const reference = await world.processes.reference(pid);
+  const processRef = await world.processes.referenceOf(pid);
   await firstKubelet.stop();
   const restartedKubelet = await startKubelet(directory, api);
   t.teardown(() => restartedKubelet.destroy());
-  if (reference === undefined) throw new Error('the command did not run');
-  for (let attempt = 0; attempt < 100 && (await world.processes.isAlive(reference)); attempt += 1) await world.timers.sleep(20);
-  t.notOk(await world.processes.isAlive(reference));
+  if (processRef === undefined) throw new Error('the command did not run');
+  for (let attempt = 0; attempt < 100 && (await world.processes.isAlive(processRef)); attempt += 1) await world.timers.sleep(20);
+  t.notOk(await world.processes.isAlive(processRef));
   t.match(await restartedKubelet.runtime.ListContainers(), [{ state: 'CONTAINER_RUNNING' }], 'the pod keeps running');
 });
 
@@ -292,12 +292,12 @@ t.test('a container with a TTY is stopped with SIGTERM, then SIGKILL', async (t)
   const [container] = await kubelet.runtime.ListContainers();
   const readLog = () => readLogTail(world, container?.logPath ?? '', 10);
   while (!/^\d+/.test(await readLog())) await world.timers.sleep(20);
-  const reference = await world.processes.reference(Number.parseInt(await readLog(), 10));
+  const processRef = await world.processes.referenceOf(Number.parseInt(await readLog(), 10));
   await kubelet.runtime.StopContainer(container?.id ?? '', 1_000);
   t.match(await readLog(), /^\d+\r\nasked\r\n$/);
-  for (let attempt = 0; attempt < 100 && reference && (await world.processes.isAlive(reference)); attempt += 1)
+  for (let attempt = 0; attempt < 100 && processRef && (await world.processes.isAlive(processRef)); attempt += 1)
     await world.timers.sleep(20);
-  t.notOk(reference === undefined || (await world.processes.isAlive(reference)));
+  t.notOk(processRef === undefined || (await world.processes.isAlive(processRef)));
 });
 
 t.test('a forwarded port is a connection to the pod', async (t) => {

@@ -8,7 +8,7 @@ import type { ContainerStatus } from '../src/runtime/cri.js';
 import { readCgroupDetails } from '../src/runtime/namespace/cgroups/cgroup-details.js';
 import { StatsCollector } from '../src/stats/collector.js';
 import { formatMetricFamily } from '../src/stats/exposition.js';
-import { type Counters, ratesOf, workloadOf } from '../src/stats/usage-rates.js';
+import { type Counters, computeRates, workloadOf } from '../src/stats/usage-rates.js';
 import { UsageSampler } from '../src/stats/usage-sampler.js';
 import { eventually, freshDirectory, log, mainContainerStatus, PodApi, shellPod, startKubelet, world } from './cluster.js';
 
@@ -94,7 +94,7 @@ t.test('the usage of pods and of the node is computed from two samples', async (
     pods: [boundPod('steady', 'Running'), boundPod('done', 'Succeeded')],
     allocatable: { cpu: '4', memory: '4k' },
   };
-  const { pods, node } = ratesOf(input);
+  const { pods, node } = computeRates(input);
   t.strictSame(Object.fromEntries(pods.map(({ name, values }) => [name, values])), {
     brief: { cpu: 0.3, memory: 70, restarts: 0, pods: 1 },
     steady: { cpu: 0.5, memory: 100, restarts: 0, pods: 1, received: 200, sent: 0 },
@@ -103,7 +103,7 @@ t.test('the usage of pods and of the node is computed from two samples', async (
   });
   t.has(node.values, { cpu: 1, memory: 370, received: 200, restarts: 2, pods: 3 });
   t.has(node.values, { cpuUnrequested: 2.5, memoryUnrequested: 3_000, cpuUnused: 3, memoryUnused: 3_630 });
-  const firstSampleValues = ratesOf({ ...input, previousCounters: undefined }).node.values;
+  const firstSampleValues = computeRates({ ...input, previousCounters: undefined }).node.values;
   t.strictSame(
     [firstSampleValues.cpu, firstSampleValues.received, firstSampleValues.restarts],
     [undefined, undefined, 0],

@@ -59,7 +59,7 @@ export interface VirtualKubelet {
   addPod(name: string, spec: object, annotations?: Readonly<Record<string, string>>): void;
   /** Overwrites the given fields of the pod's spec. */
   updatePod(name: string, spec: object): void;
-  remove(name: string, graceSeconds?: number): void;
+  deletePod(name: string, graceSeconds?: number): void;
   evict(name: string, message: string): void;
   /** Stops the pods during a graceful node shutdown (KEP-2000). */
   readonly shutdown: NodeShutdown;
@@ -98,8 +98,8 @@ export function virtualKubelet(
   const backoff = new Backoff(10_000);
   const services = { list: () => [] };
   const shared = { world, log, client, runtime, events, pods, services, queue, backoff, tracer };
-  const rejects = () => shutdown.hasStarted;
-  const options = { ...shared, nodeIp: '127.0.0.1', nodeName: 'node-1', allocatable, rejects };
+  const isShuttingDown = () => shutdown.hasStarted;
+  const options = { ...shared, nodeIp: '127.0.0.1', nodeName: 'node-1', allocatable, isShuttingDown };
   let podManager = new PodManager(options);
   pods.start();
   void runWorkers(queue, (key, context) => podManager.reconcile(key, context), {
@@ -134,7 +134,7 @@ export function virtualKubelet(
     },
     updatePod: (name, spec) =>
       api.changePod(name, (pod) => ({ ...pod, spec: { containers: [], ...pod.spec, ...spec } })),
-    remove: (name, graceSeconds = 30) => api.deletePod(name, world.clock.nowMs(), graceSeconds),
+    deletePod: (name, graceSeconds = 30) => api.deletePod(name, world.clock.nowMs(), graceSeconds),
     evict: (name, message) => {
       const pod = api.pod(name);
       if (pod !== undefined) podManager.evict(pod, message);

@@ -18,7 +18,7 @@ const foldersIn = (root: string) => volumeFolders({ volumes: `${root}/volumes`, 
  * Returns the tar stream of the volume, and `gaps`: warnings about data that was not backed up reliably.
  * `afterChunk` is called after each chunk, with the number of chunks so far.
  */
-async function backUpVolume(root: string, afterChunk?: (pieces: number) => unknown, recordedPath?: string) {
+async function backUpVolume(root: string, afterChunk?: (chunks: number) => unknown, recordedPath?: string) {
   const pieces: Uint8Array[] = [];
   const gaps: string[] = [];
   for await (const part of foldersIn(root).read(volume, recordedPath))
@@ -145,7 +145,7 @@ t.test('files that change during a backup are reported, and the rest can be rest
     fs.mkdirSync(`${top}/d`, { recursive: true });
     fs.writeFileSync(file, Buffer.alloc(2_000_000, 1));
     // Sleep before the change, because file timestamps can be as coarse as 10 ms.
-    const { archive, gaps } = await backUpVolume(root, (pieces) => pieces === changeAfterChunk && sleep(25).then(change));
+    const { archive, gaps } = await backUpVolume(root, (chunks) => chunks === changeAfterChunk && sleep(25).then(change));
     t.match(gaps, [expectedWarning]);
     await foldersIn(root).stage(volume, Readable.from([archive]));
     await t.rejects(foldersIn(root).stage(volume, Readable.from([archive.subarray(0, 700)])));

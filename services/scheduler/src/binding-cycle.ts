@@ -9,7 +9,7 @@ import { errorStatus, type Status, unschedulable } from './framework/status.js';
 type Sleep = (delayMs: number, signal: AbortSignal) => Promise<void>;
 
 /** Runs the Reserve plugins. Returns the status of the first plugin that rejects the pod. */
-export function reserve(profile: Profile, podInfo: PodInfo, node: NodeInfo): Status | undefined {
+export function runReservePlugins(profile: Profile, podInfo: PodInfo, node: NodeInfo): Status | undefined {
   for (const plugin of profile.plugins.reserve) {
     const status = plugin.reserve?.(podInfo, node);
     if (status !== undefined) return status;
@@ -21,7 +21,7 @@ export function reserve(profile: Profile, podInfo: PodInfo, node: NodeInfo): Sta
  * Runs the Permit plugins, the last step of the scheduling cycle. Returns a rejection, or the permits that
  * the binding must wait for.
  */
-export function permit(profile: Profile, podInfo: PodInfo, nodeName: string): Status | readonly PermitWait[] {
+export function runPermitPlugins(profile: Profile, podInfo: PodInfo, nodeName: string): Status | readonly PermitWait[] {
   const waits: PermitWait[] = [];
   for (const plugin of profile.plugins.permit) {
     const result = plugin.permit?.(podInfo, nodeName);

@@ -34,7 +34,7 @@ export interface EventTargets {
  */
 export function addEventHandlers(targets: EventTargets): void {
   const { informers, cache, queue } = targets;
-  const podHandler = new PodEvents(targets);
+  const podHandler = new PodEventHandler(targets);
   informers.pods.addHandlers({
     changed: (pod, before, trace) => {
       if ((pod.spec?.nodeName ?? '') === '') targets.traces?.record(keyOf(pod), trace);
@@ -79,7 +79,7 @@ export function addEventHandlers(targets: EventTargets): void {
   });
 }
 
-class PodEvents {
+class PodEventHandler {
   readonly #targets: EventTargets;
 
   constructor(targets: EventTargets) {
@@ -108,7 +108,7 @@ class PodEvents {
       for (const event of events) queue()?.handleEvent(event);
       return;
     }
-    if (isResponsibleFor(pod)) this.#pendingPodChanged(pod, before);
+    if (isResponsibleFor(pod)) this.#onPendingPodChanged(pod, before);
   }
 
   onDeleted(pod: Pod): void {
@@ -123,7 +123,7 @@ class PodEvents {
       queue()?.handleEvent({ kind: 'AssignedPod/Delete', pod: { before: pod } });
   }
 
-  #pendingPodChanged(pod: Pod, before: Pod | undefined): void {
+  #onPendingPodChanged(pod: Pod, before: Pod | undefined): void {
     const { cache, nominator, statuses, queue } = this.#targets;
     const key = keyOf(pod);
     const schedulingQueue = queue();

@@ -12,22 +12,22 @@ const writesMax = 64;
  * The maximum number of Events tracked for deduplication. Each repetition of an untracked Event is written as
  * a separate Event.
  */
-const repeatableMax = 10_000;
+const openSeriesMax = 10_000;
 /** A series ends after this long without a repetition. */
 const seriesIdleMs = 360_000;
 /** An ongoing series is written this often, so that its Event does not expire. */
-const refreshMs = 1_800_000;
+const refreshIntervalMs = 1_800_000;
 /** An Event's name has at most 253 characters, of which the timestamp suffix takes 17. */
 const prefixLengthMax = 236;
 
-const reasons = {
+const fieldsByReason = {
   Scheduled: { type: 'Normal', action: 'Binding' },
   FailedScheduling: { type: 'Warning', action: 'Scheduling' },
   Preempted: { type: 'Normal', action: 'Preempting' },
 } as const;
 
 interface EventInput {
-  readonly reason: keyof typeof reasons;
+  readonly reason: keyof typeof fieldsByReason;
   readonly note: string;
   /** The preemptor, for a Preempted Event. */
   readonly related?: Pod;
@@ -58,7 +58,7 @@ interface WriterDependencies {
 export class EventWriter {
   readonly #dependencies: WriterDependencies;
   /** Recent FailedScheduling Events, keyed by the pod's UID and resourceVersion. */
-  readonly #repeatable = new Map<string, EventSeries>();
+  readonly #openSeries = new Map<string, EventSeries>();
   readonly #pendingWrites = new Set<EventSeries>();
   #timer: Timer | undefined;
   #lastNameNanos = 0n;
@@ -83,7 +83,7 @@ export class EventWriter {
     const nowMs = this.#dependencies.world.clock.nowMs();
     const mayRepeat = input.reason === 'FailedScheduling';
     const key = `${pod.metadata.uid}/${pod.metadata.resourceVersion}`;
-    const series = mayRepeat ? this.#repeatable.get(key) : undefined;
+    const series = mayRepeat ? this.#openSeries.get(key) : undefined;
     if (series !== undefined) {
       series.count += 1;
       series.lastObservedAtMs = nowMs;
@@ -92,12 +92,12 @@ export class EventWriter {
     }
     const event = this.#buildEvent(pod, input, nowMs);
     const newSeries = { event, trace: input.trace, count: 1, lastObservedAtMs: nowMs, writtenMs: nowMs };
-    if (mayRepeat && this.#repeatable.size < repeatableMax) this.#repeatable.set(key, newSeries);
+    if (mayRepeat && this.#openSeries.size < openSeriesMax) this.#openSeries.set(key, newSeries);
     this.#enqueue(newSeries);
   }
 
   #buildEvent(pod: Pod, { reason, note, related }: EventInput, nowMs: number): KubeObject {
-    const profile = (related ?? pod).spec?.schedulerName;
+    const schedulerName = (related ?? pod).spec?.schedulerName;
     // Names contain the time in nanoseconds, so that a pod's Events are listed in chronological order.
     const nanos = BigInt(Math.floor(nowMs)) * 1_000_000n;
     this.#lastNameNanos = nanos > this.#lastNameNanos ? nanos : this.#lastNameNanos + 1n;
@@ -108,22 +108,22 @@ export class EventWriter {
       kind: 'Event',
       metadata: { namespace, name: `${prefix}.${this.#lastNameNanos.toString(16)}` },
       eventTime: microTimestamp(nowMs),
-      reportingController: profile,
-      reportingInstance: `${profile}-${this.#dependencies.instance}`,
+      reportingController: schedulerName,
+      reportingInstance: `${schedulerName}-${this.#dependencies.instance}`,
       regarding: referenceTo(pod),
       related: related && referenceTo(related),
       reason,
       note,
-      ...reasons[reason],
+      ...fieldsByReason[reason],
     };
   }
 
   #flushSeries(): void {
     const nowMs = this.#dependencies.world.clock.nowMs();
-    for (const [key, series] of this.#repeatable) {
+    for (const [key, series] of this.#openSeries) {
       const isFinished = nowMs - series.lastObservedAtMs > seriesIdleMs;
-      if (isFinished) this.#repeatable.delete(key);
-      if (series.count > 2 && (isFinished || nowMs - series.writtenMs >= refreshMs)) this.#enqueue(series);
+      if (isFinished) this.#openSeries.delete(key);
+      if (series.count > 2 && (isFinished || nowMs - series.writtenMs >= refreshIntervalMs)) this.#enqueue(series);
     }
   }
 

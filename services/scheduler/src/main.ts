@@ -1,7 +1,7 @@
 // The entry point of the scheduler process. Runs kubelab's scheduler, or an external scheduler binary if the
 // flags name one.
 
-import { clientFlags, programOf, runComponent } from '@kubelab/component';
+import { clientFlags, programConfigOf, runComponent } from '@kubelab/component';
 import { readUserFile, withFileName } from '@kubelab/world';
 import { startScheduler } from './start.js';
 
@@ -21,7 +21,7 @@ void runComponent({
   start: async (world, config, flags) => {
     const configPath = flags.config;
     const commonConfig = { ...config, apiservers: flags.apiserver };
-    const program = programOf(flags);
+    const program = programConfigOf(flags);
     if (program !== undefined) {
       const { startProgram } = await import('./program.js');
       return startProgram(world, commonConfig, { program, configPath: configPath });

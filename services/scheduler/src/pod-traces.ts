@@ -51,12 +51,12 @@ export class PodTraces {
     try {
       return run(timedProfile(profile, now, times));
     } finally {
-      for (const [plugin, tookMs] of times) span.set(`scheduler.plugin.${plugin}_ms`, round(tookMs));
+      for (const [plugin, tookMs] of times) span.set(`scheduler.plugin.${plugin}_ms`, roundToMicroseconds(tookMs));
       span.end();
     }
   }
 }
 
-function round(tookMs: number): number {
+function roundToMicroseconds(tookMs: number): number {
   return Math.round(tookMs * 1_000) / 1_000;
 }

@@ -65,15 +65,15 @@ export async function withConfigCopy(
   if (flagIndex >= 0 && !userPath?.startsWith('/'))
     throw new Error('--config needs the absolute path of a file');
   const path = userPath ?? clusterConfigPath;
-  const parsed = await readUserFile(disk, path)
+  const parsedConfig = await readUserFile(disk, path)
     .then(parseFirstDocument)
     .catch((error: unknown) => Promise.reject(withFileName(path, error)));
-  if (!isObject(parsed)) throw new Error(`${path} is not a KubeSchedulerConfiguration`);
-  const connection = isObject(parsed.clientConnection) ? parsed.clientConnection : {};
+  if (!isObject(parsedConfig)) throw new Error(`${path} is not a KubeSchedulerConfiguration`);
+  const connection = isObject(parsedConfig.clientConnection) ? parsedConfig.clientConnection : {};
   const clientConnection = { ...connection, kubeconfig: programKubeconfigPath(program) };
   const copyPath = resolve(program.directory, 'configuration.json');
   await disk.makeDirectory(program.directory, { private: true });
-  await disk.writeFileAtomic(copyPath, JSON.stringify({ ...parsed, clientConnection }));
+  await disk.writeFileAtomic(copyPath, JSON.stringify({ ...parsedConfig, clientConnection }));
   return { ...program, args: [...args, `--config=${copyPath}`] };
 }
 
@@ -82,7 +82,7 @@ export async function withConfigCopy(
  * has only the node and the scheduler name.
  */
 function whyService(client: Client, { path }: ProgramConfig, isActive: () => boolean): WireService {
-  const refuse = (): never => {
+  const throwUnsupported = (): never => {
     if (!isActive()) throw new WireError('failedPrecondition', 'this scheduler does not lead');
     throw new WireError(
       'invalidArgument',
@@ -92,9 +92,9 @@ function whyService(client: Client, { path }: ProgramConfig, isActive: () => boo
   return {
     authorize: requireOperator,
     unary: {
-      'debug.whatIf': refuse,
+      'debug.whatIf': throwUnsupported,
       'debug.decisions': async ({ head }) => {
-        if (!isActive() || !isObject(head)) return refuse();
+        if (!isActive() || !isObject(head)) return throwUnsupported();
         const { namespace, name } = splitKey(String(head.pod));
         const pod = await client
           .for<Pod>(podKind)
@@ -104,7 +104,7 @@ function whyService(client: Client, { path }: ProgramConfig, isActive: () => boo
             if (error.code !== 404) throw new WireError('unavailable', error.message);
           });
         const { nodeName: node = '', schedulerName: scheduler = '' } = pod?.spec ?? {};
-        if (pod !== undefined && node === '') return refuse();
+        if (pod !== undefined && node === '') return throwUnsupported();
         const response: DecisionsResponse = {
           decisions: [],
           pod: pod === undefined ? null : { node, scheduler },

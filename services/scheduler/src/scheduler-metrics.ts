@@ -6,7 +6,7 @@ import type { QueueSizes } from './queue/scheduling-queue.js';
 const exponentialBuckets = (first: number, count: number) =>
   Array.from({ length: count }, (_, index) => first * 2 ** index);
 
-type Result = 'scheduled' | 'unschedulable' | 'error';
+type AttemptResult = 'scheduled' | 'unschedulable' | 'error';
 
 /** The scheduler's metrics, named like those of kube-scheduler in the Kubernetes Metrics Reference. */
 export class SchedulerMetrics {
@@ -14,7 +14,7 @@ export class SchedulerMetrics {
   readonly #attempts: Counter;
   readonly #attemptSeconds: Histogram;
   readonly #algorithmSeconds: Histogram;
-  readonly #podSeconds: Histogram;
+  readonly #podSchedulingSeconds: Histogram;
   readonly #podAttempts: Histogram;
   readonly #preemptions: Counter;
   readonly #victims: Histogram;
@@ -43,7 +43,7 @@ export class SchedulerMetrics {
       [],
       exponentialBuckets(0.001, 15),
     );
-    this.#podSeconds = metrics.histogram(
+    this.#podSchedulingSeconds = metrics.histogram(
       'scheduler_pod_scheduling_sli_duration_seconds',
       'Time from when the scheduler first sees a pod until it is bound, over all attempts.',
       ['attempts'],
@@ -65,7 +65,7 @@ export class SchedulerMetrics {
       [],
       exponentialBuckets(1, 7),
     );
-    const pending = metrics.gauge('scheduler_pending_pods', 'Pending pods by queue.', ['queue']);
+    const pendingPodsGauge = metrics.gauge('scheduler_pending_pods', 'Pending pods by queue.', ['queue']);
     const cacheSizeGauge = metrics.gauge(
       'scheduler_scheduler_cache_size',
       'Number of pods, assumed pods and nodes in the cache.',
@@ -75,7 +75,7 @@ export class SchedulerMetrics {
     metrics.onCollect(() => {
       const { queue, cache } = sizes();
       for (const name of ['active', 'backoff', 'unschedulable', 'gated'] as const)
-        pending.set({ queue: name }, queue?.[name] ?? 0);
+        pendingPodsGauge.set({ queue: name }, queue?.[name] ?? 0);
       for (const [type, count] of Object.entries(cache)) cacheSizeGauge.set({ type }, count);
     });
   }
@@ -84,7 +84,7 @@ export class SchedulerMetrics {
     this.#algorithmSeconds.observe({}, this.#secondsSince(startedMs));
   }
 
-  recordAttempt(result: Result, profile: string, startedMs: number): void {
+  recordAttempt(result: AttemptResult, profile: string, startedMs: number): void {
     const labels = { result, profile };
     this.#attempts.add(labels);
     this.#attemptSeconds.observe(labels, this.#secondsSince(startedMs));
@@ -92,14 +92,14 @@ export class SchedulerMetrics {
 
   recordPodBound({ attempts, addedAtMs }: QueuedPod): void {
     // As in kube-scheduler, all numbers of attempts above 15 share one label.
-    this.#podSeconds.observe(
+    this.#podSchedulingSeconds.observe(
       { attempts: attempts > 15 ? '15+' : String(attempts) },
       this.#secondsSince(addedAtMs),
     );
     this.#podAttempts.observe({}, attempts);
   }
 
-  preempted(victims: number): void {
+  recordPreemption(victims: number): void {
     this.#preemptions.add({});
     this.#victims.observe({}, victims);
   }

@@ -3,7 +3,7 @@ import { type Client, podSubject } from '@kubelab/client';
 import type { Journal, Logger, Metrics, Step, StepCause, Subject, Tracer } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import { ApiActions } from './actions.js';
-import { awaitPermits, bindPod, permit, reserve, unreserve } from './binding-cycle.js';
+import { awaitPermits, bindPod, runPermitPlugins, runReservePlugins, unreserve } from './binding-cycle.js';
 import { BindingSlots } from './binding-slots.js';
 import { SchedulerCache } from './cache/cache.js';
 import { Snapshot } from './cache/snapshot.js';
@@ -89,7 +89,7 @@ export class Scheduler {
     });
     this.#metrics = dependencies.metrics && new SchedulerMetrics(world, dependencies.metrics, sizes);
     const handle: Handle = {
-      preempted: (victims) => this.#metrics?.preempted(victims),
+      onPreemption: (victims) => this.#metrics?.recordPreemption(victims),
       kubernetesVersion: world.kubernetesVersion,
       listers: this.#informers,
       nominations: this.#nominator,
@@ -142,14 +142,14 @@ export class Scheduler {
    * available from the history service.
    */
   decisions(pod: string): DecisionRecord[] {
-    const remembered = this.#decisionLog.forPod(pod);
-    if (remembered.length > 0) return remembered;
+    const loggedDecisions = this.#decisionLog.forPod(pod);
+    if (loggedDecisions.length > 0) return loggedDecisions;
     const { metadata, spec } = this.#informers.pods.get(pod) ?? {};
     const isBound = (spec?.nodeName ?? '') !== '';
-    const recorded = isBound
+    const annotatedDecision = isBound
       ? parseDecisionAnnotation(pod, metadata?.annotations?.[decisionAnnotation])
       : undefined;
-    return recorded === undefined ? [] : [recorded];
+    return annotatedDecision === undefined ? [] : [annotatedDecision];
   }
 
   /** Returns undefined if there is no such pod. */
@@ -249,10 +249,10 @@ export class Scheduler {
     const { clock, timers } = this.#dependencies.world;
     let sliceStartMs = clock.monotonicMs();
     for (;;) {
-      const queued = queue.tryTake() ?? (await queue.take());
-      if (queued === undefined) return;
+      const queuedPod = queue.tryTake() ?? (await queue.take());
+      if (queuedPod === undefined) return;
       if (!this.#slots.tryTake()) await this.#slots.take();
-      const binding = this.#scheduleOne(queue, queued);
+      const binding = this.#scheduleOne(queue, queuedPod);
       if (binding === undefined) this.#slots.release();
       else void binding.finally(() => this.#slots.release());
       if (clock.monotonicMs() - sliceStartMs < timeSliceMs) continue;
@@ -278,8 +278,8 @@ export class Scheduler {
   /**
    * Runs the scheduling cycle, which is synchronous. Returns the promise of the binding, if a node was found.
    */
-  #scheduleOne(queue: SchedulingQueue, queued: QueuedPod): Promise<void> | undefined {
-    const { info } = queued;
+  #scheduleOne(queue: SchedulingQueue, queuedPod: QueuedPod): Promise<void> | undefined {
+    const { info } = queuedPod;
     const profile = this.#profiles.get(info.pod.spec?.schedulerName ?? '');
     const currentPod = this.#informers.pods.get(info.key);
     const isObsolete = currentPod === undefined || !isStillPending(currentPod, info) || this.#cache.isAssumed(info.key);
@@ -301,31 +301,31 @@ export class Scheduler {
       schedulePod({ ...cycleContext, profile: used }, info),
     );
     this.#metrics?.recordAlgorithmDuration(startedMs);
-    const record = describeDecision(this.#decisionMetadata(queued, startedMs), decision);
+    const record = describeDecision(this.#decisionMetadata(queuedPod, startedMs), decision);
     this.#decisionLog.add(record);
     this.onDecision?.(record);
     if (decision.kind !== 'fits') {
       const result = decision.kind === 'error' ? 'error' : 'unschedulable';
       this.#metrics?.recordAttempt(result, profile.schedulerName, startedMs);
-      this.#handleFailedCycle(queue, queued, decision);
+      this.#handleFailedCycle(queue, queuedPod, decision);
       return undefined;
     }
     return this.#reserveAndBind(
-      { queue, queued, profile, startedMs, record, nodeName: decision.node.name },
+      { queue, queuedPod, profile, startedMs, record, nodeName: decision.node.name },
       decision.node,
     );
   }
 
   /** Runs assume, reserve and permit. The rest of the binding runs concurrently. */
   #reserveAndBind(binding: Omit<PendingBinding, 'waits'>, node: NodeInfo): Promise<void> | undefined {
-    const { queue, queued, profile, startedMs } = binding;
-    const { info } = queued;
+    const { queue, queuedPod, profile, startedMs } = binding;
+    const { info } = queuedPod;
     this.#cache.assume(info, node.name);
-    const rejectionOrWaits = reserve(profile, info, node) ?? permit(profile, info, node.name);
+    const rejectionOrWaits = runReservePlugins(profile, info, node) ?? runPermitPlugins(profile, info, node.name);
     if ('code' in rejectionOrWaits) {
       this.#undo(queue, profile, info, node.name);
       this.#metrics?.recordAttempt(resultOf(rejectionOrWaits), profile.schedulerName, startedMs);
-      this.#handleRejection(queue, queued, rejectionOrWaits);
+      this.#handleRejection(queue, queuedPod, rejectionOrWaits);
       return undefined;
     }
     return this.#bind({ ...binding, waits: rejectionOrWaits });
@@ -333,8 +333,8 @@ export class Scheduler {
 
   /** Waits for the permits, then runs the bind plugin, which sends the Binding to an apiserver. */
   async #bind(binding: PendingBinding): Promise<void> {
-    const { queue, queued, profile, nodeName, waits, startedMs } = binding;
-    const { info } = queued;
+    const { queue, queuedPod, profile, nodeName, waits, startedMs } = binding;
+    const { info } = queuedPod;
     const { world, log, tracer, journal } = this.#dependencies;
     const span = this.#traces.startSpan('bind', info.key);
     const sleep = (delayMs: number, signal: AbortSignal) => world.timers.sleep(delayMs, signal);
@@ -352,7 +352,7 @@ export class Scheduler {
       span?.end(status.reasons.join(', '));
       log.warn({ pod: info.key, node: nodeName, error: status.reasons.join(', ') }, 'binding failed');
       this.#undo(queue, profile, info, nodeName);
-      this.#handleRejection(queue, queued, status, shouldNominate ? '' : undefined);
+      this.#handleRejection(queue, queuedPod, status, shouldNominate ? '' : undefined);
       return;
     }
     this.#cache.finishBinding(info, world.clock.monotonicMs());
@@ -366,7 +366,7 @@ export class Scheduler {
     const text = `chooses ${nodeName} for pod ${info.key}, and binds it`;
     tracer?.recordStep({
       kind: 'pod.bound',
-      ...subjectAndCauses(info.pod, queued.attempts > 1),
+      ...subjectAndCauses(info.pod, queuedPod.attempts > 1),
       text,
       timeMs,
       trace,
@@ -374,7 +374,7 @@ export class Scheduler {
     this.#traces.forget(info.key);
     span?.end();
     this.#metrics?.recordAttempt('scheduled', profile.schedulerName, startedMs);
-    this.#metrics?.recordPodBound(queued);
+    this.#metrics?.recordPodBound(queuedPod);
   }
 
   /**
@@ -393,50 +393,50 @@ export class Scheduler {
   }
 
   /** Handles a rejection by reserve, permit, preBind or bind. */
-  #handleRejection(queue: SchedulingQueue, queued: QueuedPod, status: Status, nominatedNode?: ''): void {
+  #handleRejection(queue: SchedulingQueue, queuedPod: QueuedPod, status: Status, nominatedNode?: ''): void {
     const failure = { message: status.reasons.join(', '), nominatedNode };
     if (status.code === 'error')
-      this.#requeueAndReport(queue, queued, new Set(), { reason: 'SchedulerError', ...failure });
+      this.#requeueAndReport(queue, queuedPod, new Set(), { reason: 'SchedulerError', ...failure });
     else
-      this.#requeueAndReport(queue, queued, new Set([status.plugin]), { reason: 'Unschedulable', ...failure });
+      this.#requeueAndReport(queue, queuedPod, new Set([status.plugin]), { reason: 'Unschedulable', ...failure });
   }
 
   #handleFailedCycle(
     queue: SchedulingQueue,
-    queued: QueuedPod,
+    queuedPod: QueuedPod,
     decision: Exclude<Decision, { kind: 'fits' }>,
   ): void {
     const { message } = decision;
     if (decision.kind === 'error') {
-      this.#requeueAndReport(queue, queued, new Set(), { reason: 'SchedulerError', message });
+      this.#requeueAndReport(queue, queuedPod, new Set(), { reason: 'SchedulerError', message });
       return;
     }
     const { nominatedNode, plugins } = decision;
     // If the cluster has no nodes, no plugin rejected the pod. Use the hints of these two plugins, so that
     // adding a node requeues the pod.
     const waitsFor = plugins.size === 0 ? new Set(['NodeName', 'NodeUnschedulable']) : plugins;
-    this.#requeueAndReport(queue, queued, waitsFor, { reason: 'Unschedulable', message, nominatedNode });
+    this.#requeueAndReport(queue, queuedPod, waitsFor, { reason: 'Unschedulable', message, nominatedNode });
   }
 
   #requeueAndReport(
     queue: SchedulingQueue,
-    queued: QueuedPod,
+    queuedPod: QueuedPod,
     plugins: ReadonlySet<string>,
     failure: SchedulingFailure,
   ): void {
-    const { key } = queued.info;
+    const { key } = queuedPod.info;
     const pod = this.#informers.pods.get(key);
     // The pod was deleted, replaced or bound in the meantime, so there is nothing to report.
-    if (pod === undefined || !isStillPending(pod, queued.info)) {
-      queue.done(queued.info);
+    if (pod === undefined || !isStillPending(pod, queuedPod.info)) {
+      queue.done(queuedPod.info);
       return;
     }
-    const info = pod === queued.info.pod ? queued.info : createPodInfo(pod);
+    const info = pod === queuedPod.info.pod ? queuedPod.info : createPodInfo(pod);
     if (failure.nominatedNode !== undefined) this.#nominator.set(info, failure.nominatedNode);
-    queue.unschedulable(queued, info, plugins);
+    queue.unschedulable(queuedPod, info, plugins);
     this.#eventWriter.record(pod, { reason: 'FailedScheduling', note: truncateMessage(failure.message) });
     this.#statuses.reportFailure(pod, failure);
-    if (queued.attempts > 1) return;
+    if (queuedPod.attempts > 1) return;
     const text = `finds no node for pod ${key}: ${failure.message}`;
     this.#dependencies.tracer?.recordStep({ kind: 'pod.unschedulable', ...subjectAndCauses(pod, false), text });
   }
@@ -444,7 +444,7 @@ export class Scheduler {
 
 interface PendingBinding {
   readonly queue: SchedulingQueue;
-  readonly queued: QueuedPod;
+  readonly queuedPod: QueuedPod;
   readonly profile: Profile;
   readonly nodeName: string;
   readonly record: DecisionRecord;

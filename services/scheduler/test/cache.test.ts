@@ -111,20 +111,20 @@ const podsByZoneQuery: DomainQuery = {
 t.test('counts by topology domain follow changes of nodes and pods', async (t) => {
   const cache = new SchedulerCache();
   const snapshot = new Snapshot();
-  const put = (name: string, zoneName: string, overrides = {}) =>
+  const putNodeInZone = (name: string, zoneName: string, overrides = {}) =>
     cache.putNode(node(name, { labels: { [zone]: zoneName }, ...overrides }));
   const countPodsByZone = () => {
     snapshot.update(cache);
     return Object.fromEntries([...snapshot.countByDomain(podsByZoneQuery).values()].map(([value, { totalPods }]) => [value, totalPods]));
   };
-  put('a1', 'a');
-  put('b1', 'b');
+  putNodeInZone('a1', 'a');
+  putNodeInZone('b1', 'b');
   t.strictSame(countPodsByZone(), { a: 0, b: 0 });
   cache.putPod(makePodInfo('x', { on: 'a1' }), 'a1');
   t.strictSame(countPodsByZone(), { a: 1, b: 0 });
-  put('a1', 'c');
+  putNodeInZone('a1', 'c');
   t.strictSame(countPodsByZone(), { b: 0, c: 1 });
-  put('b1', 'b', { unschedulable: true });
+  putNodeInZone('b1', 'b', { unschedulable: true });
   t.strictSame(countPodsByZone(), { c: 1 });
   cache.removeNode('a1');
   t.strictSame(countPodsByZone(), {});

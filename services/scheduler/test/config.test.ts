@@ -5,14 +5,14 @@ import { createCluster } from './support.js';
 const configHeader = 'apiVersion: kubescheduler.config.k8s.io/v1\nkind: KubeSchedulerConfiguration\n';
 const { handle } = createCluster({ nodes: [] });
 
-function profileOf(text: string) {
+function parseProfile(text: string) {
   const [first] = parseConfiguration(`${configHeader}profiles: [${text}]`).profiles;
   if (first === undefined) throw new Error('no profile');
   return createProfile(first, handle);
 }
 
 t.test('the default profile runs all plugins in the same order as kube-scheduler', async (t) => {
-  const { plugins } = profileOf('{}');
+  const { plugins } = parseProfile('{}');
   const pluginNames = Object.fromEntries(
     Object.entries(plugins).map(([point, all]) => [point, all.map(({ name }) => name)]),
   );
@@ -50,7 +50,7 @@ t.test('the default profile runs all plugins in the same order as kube-scheduler
 });
 
 t.test('plugins can be disabled and weighted at one extension point or at all of them', async (t) => {
-  const { plugins, weights } = profileOf(`{
+  const { plugins, weights } = parseProfile(`{
     plugins: {
       multiPoint: { disabled: [{ name: InterPodAffinity }], enabled: [{ name: NodeAffinity, weight: 7 }] },
       filter: { disabled: [{ name: NodePorts }] },
@@ -133,7 +133,7 @@ const invalidProfiles: readonly (readonly [string, string, RegExp])[] = [
   ],
 ];
 for (const [title, text, message] of invalidProfiles)
-  t.test(`refused: ${title}`, async (t) => t.throws(() => profileOf(text), { name: 'ConfigError', message }));
+  t.test(`refused: ${title}`, async (t) => t.throws(() => parseProfile(text), { name: 'ConfigError', message }));
 
 t.test('each plugin checks the names and ranges of its arguments', async (t) => {
   const constraint = '{ maxSkew: 1, topologyKey: k, whenUnsatisfiable: DoNotSchedule }';
@@ -146,7 +146,7 @@ t.test('each plugin checks the names and ranges of its arguments', async (t) => 
     ['NodeResourcesFit', 'scoringStrategy: { kind: MostAllocated }', /unknown field/],
   ] as const) {
     const parseWithArgs = (text: string) => () =>
-      profileOf(`{ pluginConfig: [{ name: ${name}, args: { ${text} } }] }`);
+      parseProfile(`{ pluginConfig: [{ name: ${name}, args: { ${text} } }] }`);
     t.throws(parseWithArgs(args), { message });
     t.throws(parseWithArgs('other: 1'), { message: /unknown field "other"/ });
     t.doesNotThrow(parseWithArgs(''));

@@ -2,8 +2,8 @@
 
 import type { DeviceClaim, ResourceSlice } from '@kubelab/api';
 import t from 'tap';
-import { poolFinder } from '../src/devices/pools.js';
-import { requestsOf } from '../src/devices/requests.js';
+import { createPoolFinder } from '../src/devices/pools.js';
+import { resolveDeviceRequests } from '../src/devices/requests.js';
 import { DeviceSearch } from '../src/devices/search.js';
 import { listerOf, node } from './support.js';
 
@@ -30,14 +30,14 @@ function slice(buses: readonly number[], generation = 1, resourceSliceCount = 1)
 
 /** Returns the names of the allocated devices, joined by commas, or the reason why the search failed. */
 function search(devices: DeviceClaim, ...slices: ResourceSlice[]) {
-  const requests = requestsOf(
+  const requests = resolveDeviceRequests(
     [{ ...baseObject('ResourceClaim'), spec: { devices } }],
     listerOf([{ ...baseObject('DeviceClass'), spec: {} }]),
   );
   const result =
     typeof requests === 'string'
       ? requests
-      : new DeviceSearch(requests, poolFinder(slices)(node('a')), new Set()).run();
+      : new DeviceSearch(requests, createPoolFinder(slices)(node('a')), new Set()).run();
   return typeof result === 'string' ? result : result.map(({ offeredDevice }) => offeredDevice.device.name).join();
 }
 

@@ -53,7 +53,7 @@ const webLabels = { labels: { app: 'web' } };
 const inEastZone = { labels: { [zone]: 'east' } };
 const cordonedNode = { unschedulable: true };
 const taint = { taints: [{ key: 'k', effect: 'NoSchedule' }] };
-const port = (hostPort: number) => ({
+const withHostPort = (hostPort: number) => ({
   containers: [makeContainer({}, { ports: [{ containerPort: 1, hostPort }] })],
 });
 const allResources = { cpu: '1', memory: '1Gi', 'ephemeral-storage': '1Gi', 'a.io/gpu': '1', 'a.io/nic': '1' };
@@ -97,7 +97,7 @@ const cases: [
     [nodeAdded({}), taintsChanged(taint, {})],
     [nodeAdded(taint), taintsChanged({}, {})],
   ],
-  ['NodePorts', 'its port', port(80), [podDeleted(port(80))], [podDeleted(port(81))]],
+  ['NodePorts', 'its port', withHostPort(80), [podDeleted(withHostPort(80))], [podDeleted(withHostPort(81))]],
   [
     'NodeResourcesFit',
     'a node with enough of everything',

@@ -47,7 +47,7 @@ const podWithHostPort = (
   });
 };
 const affinityMismatchMessage = noNodesMessage(1, "1 node(s) didn't match Pod's node affinity/selector");
-const portConflict = noNodesMessage(1, "1 node(s) didn't have free ports for the requested pod ports");
+const portConflictMessage = noNodesMessage(1, "1 node(s) didn't have free ports for the requested pod ports");
 const untoleratedTaint = noNodesMessage(1, '1 node(s) had untolerated taint(s)');
 const ssd = node('a', { labels: { disk: 'ssd', size: '5' } });
 const withGpus = (amount: string) => ({ containers: [makeContainer({ 'example.com/gpu': amount })] });
@@ -56,7 +56,7 @@ apiVersion: kubescheduler.config.k8s.io/v1
 kind: KubeSchedulerConfiguration
 profiles: [{ pluginConfig: [{ name: NodeResourcesFit, args: ${args} }] }]`;
 
-const resources: readonly FilterCase[] = [
+const resourceCases: readonly FilterCase[] = [
   { title: 'exactly enough cpu', incomingPod: makePod('p', withRequests('4')), nodes: [node('a')], want: 'a' },
   {
     title: 'one millicore too much',
@@ -189,7 +189,7 @@ const resources: readonly FilterCase[] = [
   },
 ];
 
-const placement: readonly FilterCase[] = [
+const placementCases: readonly FilterCase[] = [
   {
     title: 'a cordoned node',
     incomingPod: makePod('p'),
@@ -437,7 +437,7 @@ profiles:
     incomingPod: podWithHostPort('p', 80),
     nodes: [node('a')],
     there: [podWithHostPort('x', 80, { on: 'a' })],
-    want: portConflict,
+    want: portConflictMessage,
   },
   {
     title: 'another protocol',
@@ -458,7 +458,7 @@ profiles:
     incomingPod: podWithHostPort('p', 80, { hostIP: '127.0.0.1' }),
     nodes: [node('a')],
     there: [podWithHostPort('x', 80, { on: 'a', hostIP: '0.0.0.0' })],
-    want: portConflict,
+    want: portConflictMessage,
   },
 ];
 
@@ -488,7 +488,7 @@ const messageCases: readonly FilterCase[] = [
   },
 ];
 
-for (const { title, incomingPod, nodes, there, want, config } of [...resources, ...placement, ...messageCases]) {
+for (const { title, incomingPod, nodes, there, want, config } of [...resourceCases, ...placementCases, ...messageCases]) {
   t.test(title, async (t) => {
     const shape = {
       nodes,

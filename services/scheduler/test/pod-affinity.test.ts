@@ -15,11 +15,11 @@ const term = (app: string, overrides: Partial<PodAffinityTerm> = {}): PodAffinit
   labelSelector: { matchLabels: { app } },
   ...overrides,
 });
-const withAffinity = (...required: PodAffinityTerm[]) => ({
-  affinity: { podAffinity: { requiredDuringSchedulingIgnoredDuringExecution: required } },
+const withAffinity = (...requiredTerms: PodAffinityTerm[]) => ({
+  affinity: { podAffinity: { requiredDuringSchedulingIgnoredDuringExecution: requiredTerms } },
 });
-const withAntiAffinity = (...required: PodAffinityTerm[]) => ({
-  affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: required } },
+const withAntiAffinity = (...requiredTerms: PodAffinityTerm[]) => ({
+  affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: requiredTerms } },
 });
 const perHost = { topologyKey: 'kubernetes.io/hostname' };
 const dbPodOn = (on: string, overrides: Parameters<typeof makePod>[1] = {}) =>

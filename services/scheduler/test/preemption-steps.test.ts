@@ -29,10 +29,10 @@ const nodesWithBCordoned = [
 
 /** Schedules a pod, and returns the sorted names of the pods that it preempts, joined by commas. */
 async function victimsOf(shape: ClusterOptions, preemptor: Pod): Promise<string> {
-  const { schedule, preempted } = createCluster(shape);
+  const { schedule, preemptions } = createCluster(shape);
   schedule(preemptor);
   await settled();
-  return preempted
+  return preemptions
     .map((text) => text.split(' ')[0])
     .sort()
     .join();
@@ -52,10 +52,10 @@ t.test('only the pods that block the preemptor are preempted', async (t) => {
       'x',
     ],
   ];
-  for (const [title, placed, preemptor, victims] of cases)
+  for (const [title, existingPod, preemptor, victims] of cases)
     t.equal(
       await victimsOf(
-        { nodes: nodesWithBCordoned, pods: [makePod('x', { on: 'a', ...placed }), ...bystanders] },
+        { nodes: nodesWithBCordoned, pods: [makePod('x', { on: 'a', ...existingPod }), ...bystanders] },
         highPriorityPod(preemptor),
       ),
       victims,

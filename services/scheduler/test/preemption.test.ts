@@ -263,7 +263,7 @@ for (const {
     t.equal(decision.nominatedNode === '' ? undefined : decision.nominatedNode, expectedNode);
     await new Promise((resolve) => setImmediate(resolve));
     t.strictSame(
-      testCluster.preempted.sort(),
+      testCluster.preemptions.sort(),
       victims.map((name) => `${name} for high on ${expectedNode}`).sort(),
     );
     if (expectedMessage !== undefined) t.equal(decision.message, expectedMessage);
@@ -277,12 +277,12 @@ t.test('while its victims terminate, a pod preempts no others', async (t) => {
   };
   const wanted = highPriorityPod();
   wanted.status = { nominatedNodeName: 'a' };
-  const { schedule, preempted } = createCluster({ nodes: [nodeA, nodeB], pods: [terminating, lowPriorityPod('y', 'b')] });
+  const { schedule, preemptions } = createCluster({ nodes: [nodeA, nodeB], pods: [terminating, lowPriorityPod('y', 'b')] });
   const decision = schedule(wanted);
   t.match(decision, {
     message: /preemption: not eligible due to a terminating pod on the nominated node\.$/,
   });
-  t.strictSame(preempted, []);
+  t.strictSame(preemptions, []);
 });
 
 t.test('resources for a nominated pod are not given to pods with a lower priority', async (t) => {
@@ -301,9 +301,9 @@ t.test('resources for a nominated pod are not given to pods with a lower priorit
 });
 
 t.test('a what-if request does not preempt pods', async (t) => {
-  const { schedule, preempted } = createCluster({ nodes: [nodeA], pods: [lowPriorityPod('x', 'a')] });
+  const { schedule, preemptions } = createCluster({ nodes: [nodeA], pods: [lowPriorityPod('x', 'a')] });
   t.match(schedule(highPriorityPod(), { dryRun: true }), { kind: 'unfit', nominatedNode: undefined });
-  t.strictSame(preempted, []);
+  t.strictSame(preemptions, []);
 });
 
 t.test('simulating preemption leaves the topology spread counts unchanged', async (t) => {

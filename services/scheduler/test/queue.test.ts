@@ -30,14 +30,14 @@ function setUp(extraPlugins: readonly Plugin[] = []) {
    * Takes the next pod and fails its attempt: as rejected by `plugin`, or with an error if no plugin is
    * given.
    */
-  const refuse = (plugin?: string) => {
-    const queued = queue.tryTake();
-    if (queued === undefined) throw new Error('nothing to take');
-    queue.unschedulable(queued, queued.info, new Set(plugin === undefined ? [] : [plugin]));
-    return queued;
+  const rejectNext = (plugin?: string) => {
+    const queuedPod = queue.tryTake();
+    if (queuedPod === undefined) throw new Error('nothing to take');
+    queue.unschedulable(queuedPod, queuedPod.info, new Set(plugin === undefined ? [] : [plugin]));
+    return queuedPod;
   };
   const advanceTo = (untilMs: number) => simulation.run({ untilMs });
-  return { queue, addPod, refuse, advanceTo, gatedKeys };
+  return { queue, addPod, rejectNext, advanceTo, gatedKeys };
 }
 
 const podDeleted: ClusterEvent = { kind: 'AssignedPod/Delete', pod: { before: makePod('x', { on: 'a' }) } };
@@ -58,11 +58,11 @@ t.test('pods are sorted by priority, then by age', async (t) => {
 });
 
 t.test('backoff is 1 s, 2 s, 4 s, 8 s, then 10 s', async (t) => {
-  const { queue, addPod, refuse, advanceTo: advanceTo } = setUp();
+  const { queue, addPod, rejectNext, advanceTo: advanceTo } = setUp();
   addPod(makePod('p'));
   let nowMs = 0;
   for (const backoffMs of [1_000, 2_000, 4_000, 8_000, 10_000, 10_000]) {
-    refuse();
+    rejectNext();
     t.strictSame(queue.sizes, { active: 0, backoff: 1, unschedulable: 0, gated: 0 });
     await advanceTo(nowMs + backoffMs - 1);
     t.equal(queue.sizes.active, 0, `not before ${backoffMs} ms`);
@@ -73,7 +73,7 @@ t.test('backoff is 1 s, 2 s, 4 s, 8 s, then 10 s', async (t) => {
 });
 
 t.test('after an event, a pod waits for the rest of its backoff, if there is any', async (t) => {
-  const { queue, addPod, refuse: rejectNext, advanceTo: advanceTo } = setUp();
+  const { queue, addPod, rejectNext: rejectNext, advanceTo: advanceTo } = setUp();
   addPod(makePod('p'));
   rejectNext('NodeResourcesFit');
   queue.handleEvent(podDeleted);
@@ -86,7 +86,7 @@ t.test('after an event, a pod waits for the rest of its backoff, if there is any
 });
 
 t.test('a backoff ends early if no pod is active, except after an error', async (t) => {
-  const { queue, addPod, refuse: rejectNext } = setUp();
+  const { queue, addPod, rejectNext: rejectNext } = setUp();
   addPod(makePod('failed'));
   rejectNext();
   addPod(makePod('refused', { priority: 10 }));
@@ -100,9 +100,9 @@ t.test('a backoff ends early if no pod is active, except after an error', async 
 });
 
 t.test('unschedulable pods that no event requeues are retried after five minutes', async (t) => {
-  const { queue, addPod, refuse, advanceTo: advanceTo } = setUp();
+  const { queue, addPod, rejectNext, advanceTo: advanceTo } = setUp();
   addPod(makePod('p'));
-  refuse('NodeResourcesFit');
+  rejectNext('NodeResourcesFit');
   await advanceTo(299_000);
   t.equal(queue.sizes.unschedulable, 1);
   await advanceTo(330_000);
@@ -112,20 +112,20 @@ t.test('unschedulable pods that no event requeues are retried after five minutes
 t.test('events that arrive while a pod is being scheduled are not missed', async (t) => {
   const { queue, addPod } = setUp();
   addPod(makePod('p'));
-  const queued = queue.tryTake();
-  if (queued === undefined) throw new Error('nothing to take');
+  const queuedPod = queue.tryTake();
+  if (queuedPod === undefined) throw new Error('nothing to take');
   queue.handleEvent(podDeleted);
-  queue.unschedulable(queued, queued.info, new Set(['NodeResourcesFit']));
+  queue.unschedulable(queuedPod, queuedPod.info, new Set(['NodeResourcesFit']));
   t.strictSame(queue.sizes, { active: 0, backoff: 1, unschedulable: 0, gated: 0 });
 });
 
 t.test('a pod that is deleted while it is scheduled is not added again', async (t) => {
   const { queue, addPod } = setUp();
   addPod(makePod('p'));
-  const queued = queue.tryTake();
-  if (queued === undefined) throw new Error('nothing to take');
+  const queuedPod = queue.tryTake();
+  if (queuedPod === undefined) throw new Error('nothing to take');
   queue.remove('default/p');
-  queue.unschedulable(queued, queued.info, new Set());
+  queue.unschedulable(queuedPod, queuedPod.info, new Set());
   t.strictSame(queue.sizes, { active: 0, backoff: 0, unschedulable: 0, gated: 0 });
 });
 
@@ -158,9 +158,9 @@ t.test('a pod is scheduled after its last gate was removed', async (t) => {
 });
 
 t.test('activate ends the backoff', async (t) => {
-  const { queue, addPod, refuse } = setUp();
+  const { queue, addPod, rejectNext } = setUp();
   addPod(makePod('p'));
-  refuse('NodeResourcesFit');
+  rejectNext('NodeResourcesFit');
   queue.activate('default/p');
   t.equal(queue.sizes.active, 1);
 });
@@ -411,9 +411,9 @@ const hintCases: readonly { plugin: string; pendingPod: Pod; event: ClusterEvent
 
 for (const { plugin, pendingPod, event, title, requeues } of hintCases) {
   t.test(`hint of ${plugin}: ${title}: ${requeues ? 'try again' : 'wait on'}`, async (t) => {
-    const { queue, addPod, refuse } = setUp();
+    const { queue, addPod, rejectNext } = setUp();
     addPod(pendingPod);
-    refuse(plugin);
+    rejectNext(plugin);
     queue.handleEvent(event);
     t.equal(queue.sizes.backoff, requeues ? 1 : 0);
   });

@@ -3,19 +3,19 @@ import t from 'tap';
 import { podRequests } from '../src/framework/amounts.js';
 
 /** Tests the requests of a pod during a resize (KEP-1287). */
-function makeResizingPod(requested: string, allocatedCpu: string | undefined, reason?: string): Pod {
+function makeResizingPod(requestedCpu: string, allocatedCpu: string | undefined, reason?: string): Pod {
   const status = { name: 'c', image: '', imageID: '', ready: true, restartCount: 0 };
-  const reported: ContainerStatus =
+  const containerStatus: ContainerStatus =
     allocatedCpu === undefined
       ? status
       : { ...status, allocatedResources: { cpu: allocatedCpu }, resources: { requests: { cpu: allocatedCpu } } };
-  const pending = { type: 'PodResizePending', status: 'True', reason: reason ?? '' };
+  const pendingCondition = { type: 'PodResizePending', status: 'True', reason: reason ?? '' };
   return {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name: 'p', namespace: 'default' },
-    spec: { containers: [{ name: 'c', resources: { requests: { cpu: requested } } }] },
-    status: { containerStatuses: [reported], conditions: reason === undefined ? [] : [pending] },
+    spec: { containers: [{ name: 'c', resources: { requests: { cpu: requestedCpu } } }] },
+    status: { containerStatuses: [containerStatus], conditions: reason === undefined ? [] : [pendingCondition] },
   };
 }
 
@@ -30,7 +30,7 @@ t.test(
       ['the resize is deferred', makeResizingPod('300m', '100m', 'Deferred'), 300],
       ['the resize is infeasible', makeResizingPod('300', '100m', 'Infeasible'), 100],
     ];
-    for (const [name, resizing, milliCpu] of cases)
-      t.equal(podRequests(resizing, { withDefaults: false }).milliCpu, milliCpu, name);
+    for (const [name, resizingPod, milliCpu] of cases)
+      t.equal(podRequests(resizingPod, { withDefaults: false }).milliCpu, milliCpu, name);
   },
 );

@@ -6,9 +6,9 @@ import { resourcesFit } from '../src/plugins/resources-fit.js';
 import { createCluster, pluginConfigText, makeContainer, feasibleNodes, node, makePod, scoresOf, withRequests } from './support.js';
 
 const fitPlugin = 'NodeResourcesFit';
-const resources = ['cpu', 'memory', 'ephemeral-storage', 'a.io/gpu'];
-const tenOfEach = { extraResources: Object.fromEntries(resources.map((name) => [name, '10'])) };
-const requesting = (requests: Record<string, string>, on?: string) =>
+const resourceNames = ['cpu', 'memory', 'ephemeral-storage', 'a.io/gpu'];
+const tenOfEach = { extraResources: Object.fromEntries(resourceNames.map((name) => [name, '10'])) };
+const podWithRequests = (requests: Record<string, string>, on?: string) =>
   makePod(on ?? 'p', { on, containers: [makeContainer(requests)] });
 
 /**
@@ -18,16 +18,16 @@ const requesting = (requests: Record<string, string>, on?: string) =>
 function filterResult(used: Record<string, string>, incomingRequests: Record<string, string>, pods = '2'): string {
   const { cache, snapshot } = createCluster({
     nodes: [node('a', { pods, ...tenOfEach })],
-    pods: [requesting(used, 'a')],
+    pods: [podWithRequests(used, 'a')],
   });
-  const prepared = resourcesFit().preFilter?.(createPodInfo(requesting(incomingRequests)), snapshot);
+  const preFilterResult = resourcesFit().preFilter?.(createPodInfo(podWithRequests(incomingRequests)), snapshot);
   const nodeInfo = cache.node('a');
-  if (nodeInfo === undefined || prepared === undefined || 'refused' in prepared) throw new Error('no filter');
-  const status = prepared.filter?.filter(nodeInfo);
+  if (nodeInfo === undefined || preFilterResult === undefined || 'refused' in preFilterResult) throw new Error('no filter');
+  const status = preFilterResult.filter?.filter(nodeInfo);
   return status === undefined ? 'fits' : `${status.code}: ${status.reasons.join(', ')}`;
 }
 
-for (const name of resources) {
+for (const name of resourceNames) {
   t.test(`${name}: exceeding free room is unschedulable; exceeding capacity is unresolvable`, async (t) => {
     const [unschedulable, unresolvable] = [
       `unschedulable: Insufficient ${name}`,
@@ -50,8 +50,8 @@ for (const name of resources) {
       scoringStrategy: { type: 'LeastAllocated', resources: [{ name }, { name: 'a.io/other' }] },
     });
     const nodes = [node('a', tenOfEach), node('b', { extraResources: { 'a.io/other': '1', ...tenOfEach.extraResources } })];
-    const { schedule } = createCluster({ config, nodes, pods: [requesting({ [name]: '4' }, 'a')] });
-    t.strictSame(scoresOf(schedule(requesting({ [name]: '1' })), fitPlugin), { a: 50, b: 90 });
+    const { schedule } = createCluster({ config, nodes, pods: [podWithRequests({ [name]: '4' }, 'a')] });
+    t.strictSame(scoresOf(schedule(podWithRequests({ [name]: '1' })), fitPlugin), { a: 50, b: 90 });
   });
 }
 
@@ -66,7 +66,7 @@ t.test('resources are ignored by name or by group', async (t) => {
   const config = pluginConfigText(fitPlugin, { ignoredResources: ['a.io/x'], ignoredResourceGroups: ['b.io'] });
   const testCluster = createCluster({ config, nodes: [node('a')] });
   t.strictSame(
-    ['a.io/x', 'a.io/y', 'b.io/y'].map((name) => feasibleNodes(testCluster, requesting({ [name]: '1' }))),
+    ['a.io/x', 'a.io/y', 'b.io/y'].map((name) => feasibleNodes(testCluster, podWithRequests({ [name]: '1' }))),
     ['a', '', 'a'],
   );
 });
@@ -98,8 +98,8 @@ t.test('RequestedToCapacityRatio is flat outside its shape, and leaves out score
 
 t.test('default requests count for the fit score, but not for the balance score', async (t) => {
   const small = { cpu: '1', memory: '1000Mi' };
-  const { schedule } = createCluster({ nodes: [node('a', small), node('b', small)], pods: [requesting({}, 'a')] });
-  const decision = schedule(requesting({ cpu: '500m' }));
+  const { schedule } = createCluster({ nodes: [node('a', small), node('b', small)], pods: [podWithRequests({}, 'a')] });
+  const decision = schedule(podWithRequests({ cpu: '500m' }));
   t.strictSame(scoresOf(decision, fitPlugin), { a: 50, b: 65 });
   t.strictSame(scoresOf(decision, 'NodeResourcesBalancedAllocation'), { a: 75, b: 75 });
 });
@@ -108,8 +108,8 @@ t.test('the balance score covers the configured resources that the pod can use',
   const plugin = 'NodeResourcesBalancedAllocation';
   const config = pluginConfigText(plugin, { resources: [{ name: 'cpu' }, { name: 'a.io/gpu' }] });
   const { schedule } = createCluster({ config, nodes: [node('a', tenOfEach), node('b', tenOfEach)] });
-  t.equal(scoresOf(schedule(requesting({ cpu: '2', 'a.io/gpu': '8' })), plugin)?.a, 70);
-  t.equal(scoresOf(schedule(requesting({ cpu: '2' })), plugin)?.a, 100);
+  t.equal(scoresOf(schedule(podWithRequests({ cpu: '2', 'a.io/gpu': '8' })), plugin)?.a, 70);
+  t.equal(scoresOf(schedule(podWithRequests({ cpu: '2' })), plugin)?.a, 100);
 });
 
 t.test('images of all containers count, with or without a tag', async (t) => {

@@ -47,14 +47,14 @@ async function setUp(t: Test, config = defaultConfig, api = new MemoryApi(), kub
     (api.get('pods', `default/${name}`) as Pod | undefined)?.status?.conditions?.find(
       ({ type }) => type === 'PodScheduled',
     );
-  const put = (added: Pod) => api.put('pods', added);
-  return { api, scheduler, advance: advance, nodeOf, scheduledCondition, put, metrics, journalEntries };
+  const putPod = (added: Pod) => api.put('pods', added);
+  return { api, scheduler, advance: advance, nodeOf, scheduledCondition, putPod, metrics, journalEntries };
 }
 
 t.test('pods are spread over nodes, with an event for each', async (t) => {
-  const { api, advance, nodeOf: nodeOf, put } = await setUp(t);
+  const { api, advance, nodeOf: nodeOf, putPod } = await setUp(t);
   for (const name of ['a', 'b']) api.put('nodes', node(name));
-  for (const name of ['p', 'q']) put(makePod(name, withRequests('1', '1Gi')));
+  for (const name of ['p', 'q']) putPod(makePod(name, withRequests('1', '1Gi')));
   await advance(1_000);
   t.strictSame([nodeOf('p'), nodeOf('q')].sort(), ['a', 'b']);
   t.match(
@@ -66,8 +66,8 @@ t.test('pods are spread over nodes, with an event for each', async (t) => {
 t.test(
   'an unschedulable pod waits with a condition and an event until a suitable node is added',
   async (t) => {
-    const { api, advance: advance, nodeOf, scheduledCondition, put } = await setUp(t);
-    put(makePod('p', withRequests('2')));
+    const { api, advance: advance, nodeOf, scheduledCondition, putPod } = await setUp(t);
+    putPod(makePod('p', withRequests('2')));
     await advance(500);
     t.match(scheduledCondition('p'), {
       status: 'False',
@@ -87,10 +87,10 @@ t.test(
 );
 
 t.test('a burst of pods never overfills a node, even before the watch reports the bindings', async (t) => {
-  const { api, advance, nodeOf, put } = await setUp(t);
+  const { api, advance, nodeOf, putPod } = await setUp(t);
   for (const name of ['a', 'b', 'c']) api.put('nodes', node(name));
   const podNames = Array.from({ length: 20 }, (_, index) => `p${index}`);
-  for (const name of podNames) put(makePod(name, withRequests('1')));
+  for (const name of podNames) putPod(makePod(name, withRequests('1')));
   await advance(2_000);
   const used = new Map<string, number>();
   for (const name of podNames) {
@@ -101,20 +101,20 @@ t.test('a burst of pods never overfills a node, even before the watch reports th
 });
 
 t.test('a refused binding releases the reserved resources, and is tried again', async (t) => {
-  const { api, advance: advance, nodeOf: nodeOf, scheduledCondition, put } = await setUp(t);
+  const { api, advance: advance, nodeOf: nodeOf, scheduledCondition, putPod } = await setUp(t);
   api.put('nodes', node('a'));
-  api.refuse = (_method, path) => (path.endsWith('/binding') ? 500 : undefined);
-  put(makePod('p', withRequests('4')));
+  api.injectError = (_method, path) => (path.endsWith('/binding') ? 500 : undefined);
+  putPod(makePod('p', withRequests('4')));
   await advance(500);
   t.equal(nodeOf('p'), undefined);
   t.match(scheduledCondition('p'), { status: 'False', reason: 'SchedulerError', message: /refused/ });
-  api.refuse = undefined;
+  api.injectError = undefined;
   await advance(3_000);
   t.equal(nodeOf('p'), 'a');
 });
 
 t.test('pods whose volumes are never provisioned do not delay others, and can be deleted', async (t) => {
-  const { api, advance: advance, nodeOf, put, metrics } = await setUp(t);
+  const { api, advance: advance, nodeOf, putPod, metrics } = await setUp(t);
   api.put('nodes', node('a', { cpu: '100' }));
   const delayedBinding = { provisioner: 'example.com/none', volumeBindingMode: 'WaitForFirstConsumer' };
   api.put('storageclasses', {
@@ -129,10 +129,10 @@ t.test('pods whose volumes are never provisioned do not delay others, and can be
     const metadata = { name: claimName, namespace: 'default' };
     api.put('persistentvolumeclaims', { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec });
     const volumes = [{ name: 'data', persistentVolumeClaim: { claimName } }];
-    put(makePod(claimName, { volumes, ...withRequests('1') }));
+    putPod(makePod(claimName, { volumes, ...withRequests('1') }));
   }
   await advance(2_000);
-  put(makePod('web', withRequests('20')));
+  putPod(makePod('web', withRequests('20')));
   await advance(2_000);
   t.equal(nodeOf('web'), 'a');
   for (const name of podNames) api.remove('pods', `default/${name}`);
@@ -143,10 +143,10 @@ t.test('pods whose volumes are never provisioned do not delay others, and can be
 });
 
 t.test('a deleted pod frees its resources', async (t) => {
-  const { api, advance: advance, nodeOf: nodeOf, put } = await setUp(t);
+  const { api, advance: advance, nodeOf: nodeOf, putPod } = await setUp(t);
   api.put('nodes', node('a'));
-  put(makePod('x', { on: 'a', ...withRequests('4') }));
-  put(makePod('p', withRequests('4')));
+  putPod(makePod('x', { on: 'a', ...withRequests('4') }));
+  putPod(makePod('p', withRequests('4')));
   await advance(500);
   t.equal(nodeOf('p'), undefined);
   api.remove('pods', 'default/x');
@@ -155,35 +155,35 @@ t.test('a deleted pod frees its resources', async (t) => {
 });
 
 t.test('a terminated pod frees its resources', async (t) => {
-  const { api, advance: advance, nodeOf, put } = await setUp(t);
+  const { api, advance: advance, nodeOf, putPod } = await setUp(t);
   api.put('nodes', node('a'));
   const jobPod = makePod('x', { on: 'a', ...withRequests('4') });
-  put(jobPod);
-  put(makePod('p', withRequests('4')));
+  putPod(jobPod);
+  putPod(makePod('p', withRequests('4')));
   await advance(500);
-  put({ ...jobPod, status: { phase: 'Succeeded' } });
+  putPod({ ...jobPod, status: { phase: 'Succeeded' } });
   await advance(2_000);
   t.equal(nodeOf('p'), 'a');
 });
 
 t.test('scheduling gates delay a pod; without them it is scheduled', async (t) => {
-  const { api, advance: advance, nodeOf, scheduledCondition, put, scheduler } = await setUp(t);
+  const { api, advance: advance, nodeOf, scheduledCondition, putPod, scheduler } = await setUp(t);
   api.put('nodes', node('a'));
-  put(makePod('p', { schedulingGates: [{ name: 'g' }] }));
+  putPod(makePod('p', { schedulingGates: [{ name: 'g' }] }));
   await advance(1_000);
   t.equal(scheduledCondition('p'), undefined, 'the condition is left to the apiserver');
   t.match(scheduler.decisions('default/p'), [{ refused: [{ plugin: 'SchedulingGates' }] }]);
-  put(makePod('p'));
+  putPod(makePod('p'));
   await advance(1_000);
   t.equal(nodeOf('p'), 'a');
 });
 
 t.test('preemption: victims are marked, deleted and get an Event; the pod gets its node', async (t) => {
-  const { api, advance: advance, nodeOf, put } = await setUp(t);
+  const { api, advance: advance, nodeOf, putPod } = await setUp(t);
   api.put('nodes', node('a'));
-  put(makePod('low', { on: 'a', priority: 0, ...withRequests('4') }));
+  putPod(makePod('low', { on: 'a', priority: 0, ...withRequests('4') }));
   await advance(100);
-  put(makePod('high', { priority: 10, ...withRequests('4') }));
+  putPod(makePod('high', { priority: 10, ...withRequests('4') }));
   await advance(50);
   t.equal(api.get('pods', 'default/low'), undefined);
   t.match(
@@ -194,21 +194,21 @@ t.test('preemption: victims are marked, deleted and get an Event; the pod gets i
 });
 
 t.test('a preemption that failed is repeated after a backoff', async (t) => {
-  const { api, advance: advance, nodeOf, put } = await setUp(t);
+  const { api, advance: advance, nodeOf, putPod } = await setUp(t);
   api.put('nodes', node('a'));
-  put(makePod('low', { on: 'a', ...withRequests('4') }));
+  putPod(makePod('low', { on: 'a', ...withRequests('4') }));
   await advance(100);
-  api.refuse = (method) => (method === 'DELETE' ? 500 : undefined);
-  put(makePod('high', { priority: 10, ...withRequests('4') }));
+  api.injectError = (method) => (method === 'DELETE' ? 500 : undefined);
+  putPod(makePod('high', { priority: 10, ...withRequests('4') }));
   await advance(500);
   t.equal(api.writeCount('DELETE pods'), 1);
-  api.refuse = undefined;
+  api.injectError = undefined;
   await advance(1_000);
   t.equal(nodeOf('high'), 'a');
 });
 
 t.test('pods that arrive together get different devices, also after a failed write', async (t) => {
-  const { api, advance: advance, nodeOf, put } = await setUp(t);
+  const { api, advance: advance, nodeOf, putPod } = await setUp(t);
   const putDraObject = (resource: string, kind: string, metadata: Pod['metadata'], spec: object) =>
     api.put(resource, { apiVersion: 'resource.k8s.io/v1', kind, metadata, spec });
   const pool = { name: 'a', generation: 1, resourceSliceCount: 1 };
@@ -225,8 +225,8 @@ t.test('pods that arrive together get different devices, also after a failed wri
   for (const name of podNames)
     putDraObject('resourceclaims', 'ResourceClaim', { name, namespace: 'default' }, { devices: { requests } });
   await advance(100);
-  api.refuse = (_method, path) => (path.endsWith('resourceclaims/p/status') ? 500 : undefined);
-  for (const name of podNames) put(makePod(name, { resourceClaims: [{ name: 'gpu', resourceClaimName: name }] }));
+  api.injectError = (_method, path) => (path.endsWith('resourceclaims/p/status') ? 500 : undefined);
+  for (const name of podNames) putPod(makePod(name, { resourceClaims: [{ name: 'gpu', resourceClaimName: name }] }));
   await advance(5_000);
   t.strictSame(podNames.map(nodeOf), [undefined, 'a', 'a']);
   t.strictSame(
@@ -243,14 +243,14 @@ t.test('profiles: each schedules its own pods with its own plugins', async (t) =
   - schedulerName: packer
     pluginConfig: [{ name: NodeResourcesFit, args: { scoringStrategy: { type: MostAllocated } } }]
     plugins: { score: { disabled: [{ name: '*' }], enabled: [{ name: NodeResourcesFit }] } }`;
-  const { api, advance: advance, nodeOf: nodeOf, put } = await setUp(t, config);
+  const { api, advance: advance, nodeOf: nodeOf, putPod } = await setUp(t, config);
   for (const name of ['a', 'b']) api.put('nodes', node(name));
-  put(makePod('x', { on: 'a', ...withRequests('1') }));
-  put(makePod('spread', withRequests('1')));
+  putPod(makePod('x', { on: 'a', ...withRequests('1') }));
+  putPod(makePod('spread', withRequests('1')));
   await advance(500);
   t.equal(nodeOf('spread'), 'b');
-  put(makePod('packed', { schedulerName: 'packer', ...withRequests('1') }));
-  put(makePod('stranger', { schedulerName: 'somebody-else' }));
+  putPod(makePod('packed', { schedulerName: 'packer', ...withRequests('1') }));
+  putPod(makePod('stranger', { schedulerName: 'somebody-else' }));
   api.remove('pods', 'default/spread');
   await advance(500);
   t.equal(nodeOf('packed'), 'a');
@@ -258,11 +258,11 @@ t.test('profiles: each schedules its own pods with its own plugins', async (t) =
 });
 
 t.test('decisions are stored; a what-if request changes nothing', async (t) => {
-  const { api, advance: advance, scheduler, put } = await setUp(t);
+  const { api, advance: advance, scheduler, putPod } = await setUp(t);
   api.put('nodes', node('a'));
   api.put('nodes', node('b', { unschedulable: true }));
   await advance(100);
-  put(makePod('p', withRequests('1')));
+  putPod(makePod('p', withRequests('1')));
   await advance(500);
   t.match(scheduler.decisions('default/p'), [
     {
@@ -284,10 +284,10 @@ t.test('decisions are stored; a what-if request changes nothing', async (t) => {
 });
 
 t.test('the decision that placed a pod goes to the journal, and not into the pod', async (t) => {
-  const { api, advance: advance, put, nodeOf: nodeOf, journalEntries } = await setUp(t);
+  const { api, advance: advance, putPod, nodeOf: nodeOf, journalEntries } = await setUp(t);
   for (const name of 'abcdefghij') api.put('nodes', node(name, { unschedulable: name === 'c' }));
   await advance(100);
-  put(makePod('p', withRequests('1')));
+  putPod(makePod('p', withRequests('1')));
   await advance(500);
   const { uid, annotations } = api.get('pods', 'default/p')?.metadata ?? {};
   t.equal(annotations, undefined);
@@ -296,9 +296,9 @@ t.test('the decision that placed a pod goes to the journal, and not into the pod
 });
 
 t.test('repeated failures of an unchanged pod form an event series with a final count', async (t) => {
-  const { api, advance: advance, put } = await setUp(t);
+  const { api, advance: advance, putPod } = await setUp(t);
   api.put('nodes', node('a', { unschedulable: true }));
-  put(makePod('p'));
+  putPod(makePod('p'));
   await advance(1_400_000);
   t.match(api.list('events'), [{ action: 'Scheduling', series: undefined }, { series: { count: 2 } }]);
   api.remove('pods', 'default/p');
@@ -307,7 +307,7 @@ t.test('repeated failures of an unchanged pod form an event series with a final 
 });
 
 t.test('a decision that an older release stored in a pod annotation is still returned', async (t) => {
-  const { advance, scheduler, put } = await setUp(t);
+  const { advance, scheduler, putPod } = await setUp(t);
   const counts = { timeMs: 1, tookMs: 1, attempt: 1, nodes: 2, looked: 2, feasible: 2 };
   const table = { plugins: [['TaintToleration', 3]], scores: [['a', 300, 100]] };
   const annotationText = JSON.stringify({
@@ -318,7 +318,7 @@ t.test('a decision that an older release stored in a pod annotation is still ret
     refused: [],
   });
   const legacyPod = makePod('p', { on: 'a' });
-  put({ ...legacyPod, metadata: { ...legacyPod.metadata, annotations: { [decisionAnnotation]: annotationText } } });
+  putPod({ ...legacyPod, metadata: { ...legacyPod.metadata, annotations: { [decisionAnnotation]: annotationText } } });
   await advance(500);
   t.match(scheduler.decisions('default/p'), [
     { node: 'a', scores: [{ plugins: [{ score: 100, weight: 3 }] }] },
@@ -339,11 +339,11 @@ t.test('a decision that an older release stored in a pod annotation is still ret
 t.test(
   'metrics have the names of kube-scheduler: attempts by result, waiting pods, preemptions',
   async (t) => {
-    const { api, advance: advance, nodeOf, put, metrics } = await setUp(t);
+    const { api, advance: advance, nodeOf, putPod, metrics } = await setUp(t);
     api.put('nodes', node('a'));
-    put(makePod('p', withRequests('4')));
+    putPod(makePod('p', withRequests('4')));
     await advance(1_000);
-    put(makePod('waits', withRequests('4')));
+    putPod(makePod('waits', withRequests('4')));
     await advance(500);
     const metricValue = (line: string) =>
       Number(
@@ -362,7 +362,7 @@ t.test(
     t.equal(metricValue('scheduler_scheduler_cache_size{type="nodes"}'), 1);
     t.equal(metricValue('scheduler_pod_scheduling_attempts_count'), 1);
     t.equal(metricValue('scheduler_preemption_attempts_total'), 0);
-    put(makePod('important', { ...withRequests('4'), priority: 1_000 }));
+    putPod(makePod('important', { ...withRequests('4'), priority: 1_000 }));
     await advance(5_000);
     t.equal(nodeOf('important'), 'a');
     t.equal(metricValue('scheduler_preemption_attempts_total'), 1);
@@ -371,9 +371,9 @@ t.test(
 );
 
 t.test('a pod waits for an allocated ResourceClaim, then binds to the node of its devices', async (t) => {
-  const { api, advance: advance, nodeOf: nodeOf, scheduledCondition, put } = await setUp(t);
+  const { api, advance: advance, nodeOf: nodeOf, scheduledCondition, putPod } = await setUp(t);
   for (const name of ['a', 'b', 'c']) api.put('nodes', node(name));
-  put(makePod('p', { resourceClaims: [{ name: 'gpu', resourceClaimName: 'gpu' }] }));
+  putPod(makePod('p', { resourceClaims: [{ name: 'gpu', resourceClaimName: 'gpu' }] }));
   await advance(1_000);
   t.strictSame([nodeOf('p'), scheduledCondition('p')], [undefined, undefined]);
   const claim = {
@@ -407,7 +407,7 @@ t.test('a pod that waits for its volume is nominated to its node, until the bind
   api.put('pods', makePod('web', { containers }));
   await advance(1_000);
   t.equal(api.writeCount('POST pods/binding'), 1, 'the nominated pod counts once');
-  api.refuse = (_method, path) => (path.includes('persistentvolumeclaims') ? 403 : undefined);
+  api.injectError = (_method, path) => (path.includes('persistentvolumeclaims') ? 403 : undefined);
   api.put('persistentvolumeclaims', makePvc('data'));
   await advance(10_000);
   t.equal(nominatedNode(), undefined);

@@ -117,7 +117,7 @@ export interface TestCluster {
   readonly cache: SchedulerCache;
   readonly handle: Handle;
   /** The requested preemptions, as `victim for preemptor on node`. */
-  readonly preempted: string[];
+  readonly preemptions: string[];
   schedule(incomingPod: Pod, options?: { readonly dryRun?: boolean }): Decision;
 }
 
@@ -125,10 +125,10 @@ export function createCluster(shape: ClusterOptions): TestCluster {
   const { nodes, pods = [], listers = {}, config, actions = {} } = shape;
   const cache = new SchedulerCache();
   for (const member of nodes) cache.putNode(member);
-  for (const placed of pods) cache.putPod(createPodInfo(placed), placed.spec?.nodeName ?? '');
+  for (const boundPod of pods) cache.putPod(createPodInfo(boundPod), boundPod.spec?.nodeName ?? '');
   const snapshot = new Snapshot();
   const nominator = new Nominator();
-  const preempted: string[] = [];
+  const preemptions: string[] = [];
   const noop = async () => {};
   const handle: Handle = {
     kubernetesVersion: shape.kubernetesVersion,
@@ -158,7 +158,7 @@ export function createCluster(shape: ClusterOptions): TestCluster {
     actions: {
       bind: noop,
       preempt: async (victim: PodInfo, preemptor: PodInfo, nodeName: string) => {
-        preempted.push(`${victim.pod.metadata.name} for ${preemptor.pod.metadata.name} on ${nodeName}`);
+        preemptions.push(`${victim.pod.metadata.name} for ${preemptor.pod.metadata.name} on ${nodeName}`);
       },
       clearNomination: noop,
       selectNode: noop,
@@ -183,7 +183,7 @@ export function createCluster(shape: ClusterOptions): TestCluster {
     snapshot,
     cache,
     handle,
-    preempted,
+    preemptions,
     schedule: (incomingPod, options = {}) => {
       snapshot.update(cache);
       const context = { profile, snapshot, nominations: nominator, random: handle.random, start, ...options };

@@ -207,7 +207,7 @@ const configWithArgs = (text: string) => `
 apiVersion: kubescheduler.config.k8s.io/v1
 kind: KubeSchedulerConfiguration
 profiles: [{ pluginConfig: [{ name: PodTopologySpread, args: ${text} }] }]`;
-const plain = makePod('p', { labels: { app: 'a' } });
+const podWithoutConstraints = makePod('p', { labels: { app: 'a' } });
 
 const scoreCases: readonly (Partial<ClusterOptions> & {
   title: string;
@@ -244,7 +244,7 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
   },
   {
     title: 'defaults: pods of a Service',
-    incomingPod: plain,
+    incomingPod: podWithoutConstraints,
     listers: { services },
     pods: [boundPod('a1')],
     want: { a1: 66, a2: 88, b1: 100 },
@@ -258,13 +258,13 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
   },
   {
     title: 'defaults: a cluster without zones is spread over hosts',
-    incomingPod: plain,
+    incomingPod: podWithoutConstraints,
     listers: { services },
     nodes: [node('x'), node('y')],
     pods: [boundPod('x')],
     want: { x: 66, y: 100 },
   },
-  { title: 'defaults: a bare pod', incomingPod: plain, pods: [boundPod('a1')], want: undefined },
+  { title: 'defaults: a bare pod', incomingPod: podWithoutConstraints, pods: [boundPod('a1')], want: undefined },
   {
     title: 'defaults: none when the pod has its own',
     incomingPod: podWithSpread(makeConstraint({ maxSkew: 9 })),
@@ -273,7 +273,7 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
   },
   {
     title: 'defaults of the profile',
-    incomingPod: plain,
+    incomingPod: podWithoutConstraints,
     listers: { services },
     pods: [boundPod('a1')],
     want: { a1: 0, a2: 0, b1: 100 },
@@ -283,7 +283,7 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
   },
   {
     title: 'an empty list of the profile',
-    incomingPod: plain,
+    incomingPod: podWithoutConstraints,
     listers: { services },
     pods: [boundPod('a1')],
     want: undefined,

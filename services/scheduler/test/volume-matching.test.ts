@@ -156,7 +156,7 @@ t.test('pods on a node share a disk only if both are read-only, and never share 
     [(name, readOnly) => ({ name, rbd: { image: name, monitors: ['m'], readOnly } }), 'ab'],
     [(name, readOnly) => ({ name, awsElasticBlockStore: { volumeID: name, readOnly } }), 'b'],
   ];
-  for (const [makeDisk, readers] of diskKinds) {
+  for (const [makeDisk, nodesIfBothReadOnly] of diskKinds) {
     const pods = [
       user('idle', 'a'),
       makePod('x', { on: 'a', volumes: [makeDisk('read', true), makeDisk('written', false)] }),
@@ -166,7 +166,7 @@ t.test('pods on a node share a disk only if both are read-only, and never share 
       podDisks.map((diskUnderTest) =>
         feasibleNodes(createCluster({ nodes, pods }), makePod('p', { volumes: [diskUnderTest, makeDisk('own', false)] })),
       ),
-      [readers, 'b', 'b', 'ab'],
+      [nodesIfBothReadOnly, 'b', 'b', 'ab'],
     );
   }
 });

@@ -42,7 +42,7 @@ const context = {
   trace: undefined,
   signal: new AbortController().signal,
 };
-const query = async (method: string, head: unknown, isLeader = true) =>
+const callMethod = async (method: string, head: unknown, isLeader = true) =>
   (await serviceOf(isLeader).unary?.[method]?.({ head, payload: noBytes }, context))?.head;
 
 t.test('operators have access, components and users do not', async (t) => {
@@ -60,26 +60,26 @@ t.test('operators have access, components and users do not', async (t) => {
 });
 
 t.test('a standby scheduler responds only if the request allows it', async (t) => {
-  await t.rejects(query('debug.decisions', { pod: 'default/p' }, false), { code: 'failedPrecondition' });
-  t.match(await query('debug.decisions', { pod: 'default/p', allowsStandby: true }, false), {
+  await t.rejects(callMethod('debug.decisions', { pod: 'default/p' }, false), { code: 'failedPrecondition' });
+  t.match(await callMethod('debug.decisions', { pod: 'default/p', allowsStandby: true }, false), {
     pod: { node: 'a' },
   });
 });
 
 t.test('decisions are looked up by pod key, and API defaults are applied to a what-if pod', async (t) => {
-  t.match(await query('debug.decisions', { pod: 'default/p' }), {
+  t.match(await callMethod('debug.decisions', { pod: 'default/p' }), {
     decisions: [{ pod: 'default/p' }],
     pod: { node: 'a' },
   });
-  t.match(await query('debug.decisions', { pod: 'default/other' }), { pod: null });
+  t.match(await callMethod('debug.decisions', { pod: 'default/other' }), { pod: null });
   const { schedulerName, ...spec } = makePod('q').spec ?? { containers: [] };
-  t.match(await query('debug.whatIf', { pod: { ...makePod('q'), spec } }), { pod: 'q' });
+  t.match(await callMethod('debug.whatIf', { pod: { ...makePod('q'), spec } }), { pod: 'q' });
   t.strictSame(whatIfCalls, [`q by ${schedulerName}`]);
 });
 
 t.test('invalid requests are refused with a reason', async (t) => {
-  await t.rejects(query('debug.decisions', {}), { code: 'invalidArgument' });
-  await t.rejects(query('debug.whatIf', { pod: { kind: 'Node' } }), { code: 'invalidArgument' });
+  await t.rejects(callMethod('debug.decisions', {}), { code: 'invalidArgument' });
+  await t.rejects(callMethod('debug.whatIf', { pod: { kind: 'Node' } }), { code: 'invalidArgument' });
   const invalidPod = { ...makePod('q'), spec: { containers: 'none' } };
-  await t.rejects(query('debug.whatIf', { pod: invalidPod }), { code: 'invalidArgument', message: /Pod/ });
+  await t.rejects(callMethod('debug.whatIf', { pod: invalidPod }), { code: 'invalidArgument', message: /Pod/ });
 });

@@ -42,7 +42,7 @@ export function explore(bounds: Bounds, options: ExploreOptions): Exploration {
   let frontier: SearchNode[] = [{ parent: undefined, action: undefined }];
   let transitions = 0;
   let depth = 0;
-  const result = (violation: Exploration['violation'], complete: boolean) => {
+  const buildResult = (violation: Exploration['violation'], complete: boolean) => {
     return { states: visited.size, transitions, depth, complete, violation };
   };
   while (frontier.length > 0) {
@@ -57,19 +57,19 @@ export function explore(bounds: Bounds, options: ExploreOptions): Exploration {
         const failure = tryApply(group, action);
         transitions += 1;
         if (failure !== undefined)
-          return result({ ...failure, story: timelineOf(bounds, options, [...steps, action]) }, false);
+          return buildResult({ ...failure, story: timelineOf(bounds, options, [...steps, action]) }, false);
         const key = stateHashOf(group);
         if (visited.has(key)) continue;
         visited.add(key);
         nextFrontier.push({ parent: node, action });
-        if (visited.size >= statesMax) return result(undefined, false);
+        if (visited.size >= statesMax) return buildResult(undefined, false);
       }
     }
     if (nextFrontier.length > 0) depth += 1;
     progress?.(visited.size, depth);
     frontier = nextFrontier;
   }
-  return result(undefined, true);
+  return buildResult(undefined, true);
 }
 
 function stateHashOf(group: RaftGroup): string {

@@ -10,7 +10,7 @@ import { RaftInvariants } from '../invariants.js';
 import type { StoreBug } from '../planted/bugs.js';
 
 /** An undelivered message or an unfinished disk write. The group queues these oldest first. */
-type Pending =
+type PendingItem =
   | { readonly type: 'message'; readonly message: RaftMessage }
   | { readonly type: 'write'; readonly at: number };
 
@@ -74,9 +74,9 @@ export class RaftGroup {
   readonly #Raft: typeof Raft;
   readonly #members: readonly Member[];
   readonly #invariants = new RaftInvariants();
-  readonly #remaining: { campaign: number; propose: number; crash: number; deviate: number };
-  #proposed = 0;
-  #pending: Pending[] = [];
+  readonly #remainingBudget: { campaign: number; propose: number; crash: number; deviate: number };
+  #proposalCount = 0;
+  #pendingItems: PendingItem[] = [];
   /** History that the properties are checked against: the leader of each term, and the entries applied. */
   readonly #history = new Set<string>();
 
@@ -85,7 +85,7 @@ export class RaftGroup {
     this.#plantedBug = plantedBug;
     this.#Raft = core?.Raft ?? Raft;
     const { campaigns, proposals, crashes, deviations } = bounds;
-    this.#remaining = { campaign: campaigns, propose: proposals, crash: crashes, deviate: deviations };
+    this.#remainingBudget = { campaign: campaigns, propose: proposals, crash: crashes, deviate: deviations };
     const hardState = { term: 0, votedFor: undefined, commit: 0 };
     this.#members = memberNames.slice(0, bounds.members).map((name) => {
       const raft = this.#createRaft(name, hardState, []);
@@ -98,16 +98,16 @@ export class RaftGroup {
    * a campaign by the first member.
    */
   enabledActions(): Action[] {
-    if (this.#remaining.campaign === this.#bounds.campaigns) return [{ type: 'campaign', at: 0 }];
-    const actions: Action[] = this.#pending.length > 0 ? [{ type: 'next', queueIndex: 0 }] : [];
+    if (this.#remainingBudget.campaign === this.#bounds.campaigns) return [{ type: 'campaign', at: 0 }];
+    const actions: Action[] = this.#pendingItems.length > 0 ? [{ type: 'next', queueIndex: 0 }] : [];
     for (const [at, { raft }] of this.#members.entries()) {
-      if (this.#remaining.campaign > 0 && raft.role !== 'leader') actions.push({ type: 'campaign', at });
-      if (this.#remaining.propose > 0 && raft.role === 'leader') actions.push({ type: 'propose', at });
-      if (this.#remaining.crash > 0) actions.push({ type: 'crash', at });
+      if (this.#remainingBudget.campaign > 0 && raft.role !== 'leader') actions.push({ type: 'campaign', at });
+      if (this.#remainingBudget.propose > 0 && raft.role === 'leader') actions.push({ type: 'propose', at });
+      if (this.#remainingBudget.crash > 0) actions.push({ type: 'crash', at });
     }
-    if (this.#remaining.deviate === 0) return actions;
-    for (let queueIndex = 1; queueIndex < this.#pending.length; queueIndex += 1) actions.push({ type: 'next', queueIndex });
-    if (this.#pending[0]?.type === 'message') actions.push({ type: 'lose' });
+    if (this.#remainingBudget.deviate === 0) return actions;
+    for (let queueIndex = 1; queueIndex < this.#pendingItems.length; queueIndex += 1) actions.push({ type: 'next', queueIndex });
+    if (this.#pendingItems[0]?.type === 'message') actions.push({ type: 'lose' });
     return actions;
   }
 
@@ -121,9 +121,9 @@ export class RaftGroup {
       case 'crash':
         return `${memberNames[action.at]} crashes and starts again`;
       case 'next':
-        return describePending(this.#pending[action.queueIndex], 'comes');
+        return describePending(this.#pendingItems[action.queueIndex], 'comes');
       case 'lose':
-        return describePending(this.#pending[0], 'is lost');
+        return describePending(this.#pendingItems[0], 'is lost');
       default:
         return action satisfies never;
     }
@@ -133,27 +133,27 @@ export class RaftGroup {
   apply(action: Action): void {
     switch (action.type) {
       case 'campaign':
-        this.#remaining.campaign -= 1;
+        this.#remainingBudget.campaign -= 1;
         this.#expireElectionTimeout(this.#memberAt(action.at));
         return;
       case 'propose': {
         const member = this.#memberAt(action.at);
-        this.#remaining.propose -= 1;
-        this.#proposed += 1;
-        member.raft.append([new Uint8Array([this.#proposed])]);
+        this.#remainingBudget.propose -= 1;
+        this.#proposalCount += 1;
+        member.raft.append([new Uint8Array([this.#proposalCount])]);
         this.#processReady(member);
         return;
       }
       case 'crash':
-        this.#remaining.crash -= 1;
+        this.#remainingBudget.crash -= 1;
         this.#crash(action.at);
         return;
       case 'next':
         this.#deliver(action.queueIndex);
         return;
       case 'lose':
-        this.#remaining.deviate -= 1;
-        this.#pending.shift();
+        this.#remainingBudget.deviate -= 1;
+        this.#pendingItems.shift();
         return;
       default:
         action satisfies never;
@@ -165,10 +165,10 @@ export class RaftGroup {
    * duplicate states.
    */
   get stateKey(): string {
-    const pending = this.#pending.map((item) =>
+    const pending = this.#pendingItems.map((item) =>
       item.type === 'write' ? item.at : formatMessage(item.message),
     );
-    return JSON.stringify([this.#members, pending, this.#remaining, [...this.#history].sort()]);
+    return JSON.stringify([this.#members, pending, this.#remainingBudget, [...this.#history].sort()]);
   }
 
   /** Returns a readable summary of each member's role, term, log and commit index. */
@@ -204,8 +204,8 @@ export class RaftGroup {
   }
 
   #deliver(place: number): void {
-    if (place > 0) this.#remaining.deviate -= 1;
-    const [item] = this.#pending.splice(place, 1);
+    if (place > 0) this.#remainingBudget.deviate -= 1;
+    const [item] = this.#pendingItems.splice(place, 1);
     if (item === undefined) throw new RangeError(`nothing waits at ${place}`);
     const member = this.#memberAt(item.type === 'write' ? item.at : memberNames.indexOf(item.message.to));
     if (item.type === 'write') this.#finishWrite(member);
@@ -216,14 +216,14 @@ export class RaftGroup {
   #crash(at: number): void {
     const member = this.#memberAt(at);
     member.writing = undefined;
-    this.#pending = this.#pending.filter((item) => item.type !== 'write' || item.at !== at);
+    this.#pendingItems = this.#pendingItems.filter((item) => item.type !== 'write' || item.at !== at);
     member.raft = this.#createRaft(member.name, member.hardState, member.entries);
-    this.#invariants.restarted(member.name);
+    this.#invariants.onRestart(member.name);
     this.#processReady(member);
   }
 
   #send(messages: readonly RaftMessage[]): void {
-    for (const message of messages) this.#pending.push({ type: 'message', message });
+    for (const message of messages) this.#pendingItems.push({ type: 'message', message });
   }
 
   /**
@@ -268,7 +268,7 @@ export class RaftGroup {
     if (writesNothing || this.#plantedBug === 'ackBeforeFsync') this.#send(ready.messagesAfterPersist);
     if (!writesNothing) {
       member.writing = ready;
-      this.#pending.push({ type: 'write', at: this.#members.indexOf(member) });
+      this.#pendingItems.push({ type: 'write', at: this.#members.indexOf(member) });
     } else if (ready.hardState !== undefined) member.raft.persisted(ready);
   }
 
@@ -307,7 +307,7 @@ export class RaftGroup {
   }
 }
 
-function describePending(item: Pending | undefined, outcome: string): string {
+function describePending(item: PendingItem | undefined, outcome: string): string {
   if (item === undefined) return 'nothing waits';
   return item.type === 'write'
     ? `${memberNames[item.at]}'s disk has written`

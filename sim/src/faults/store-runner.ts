@@ -139,7 +139,7 @@ export class FaultRunner {
     this.#store.markCorrupt(name);
     this.#store.crash(name);
     this.#simulation.schedule(corruptionDownMs / 2, () => {
-      const corruptionText = this.#store.rot(name, position);
+      const corruptionText = this.#store.corruptLog(name, position);
       this.#store.note(corruptionText ?? 'its log is still too short for that');
     });
     this.#simulation.schedule(corruptionDownMs, () => this.#store.restart(name));

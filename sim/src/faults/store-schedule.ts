@@ -49,7 +49,7 @@ function weightedFaults(random: Random): (readonly [weight: number, draw: () => 
   const drawDirection = () => directions[random.int(directions.length)] ?? 'both';
   const drawCrash = () => ({ aliveMs: 20 + upTo(130), cut: random.next() < 0.6, downMs: 20 + upTo(250) });
   const drawCrashes = () => Array.from({ length: 4 + random.int(leaderCrashesMax - 4) }, drawCrash);
-  const rates = () => ({ lossRate: upTo(0.4), duplicateRate: upTo(0.3), reorderRate: upTo(0.5) });
+  const drawLinkRates = () => ({ lossRate: upTo(0.4), duplicateRate: upTo(0.3), reorderRate: upTo(0.5) });
   const drawDiskFault = (): TargetedFault =>
     random.next() < 0.5
       ? { target: randomMember(), fault: { kind: 'failingDisk', durationMs: drawDurationMs() } }
@@ -59,7 +59,7 @@ function weightedFaults(random: Random): (readonly [weight: number, draw: () => 
     [1, () => powerCut(Array.from({ length: 5 }, () => upTo(200)))],
     [1, () => partition(randomMember(), drawDurationMs(), drawDirection())],
     [1.5, () => partition('leader', 400 + upTo(800), drawDirection())],
-    [1, () => linkNoise(drawDurationMs(), { ...rates(), jitterMs: upTo(40) })],
+    [1, () => linkNoise(drawDurationMs(), { ...drawLinkRates(), jitterMs: upTo(40) })],
     [0.7, () => faultOn(randomMember(), { kind: 'pause', durationMs: drawDurationMs() })],
     // The pause is long enough for the other members to elect a new leader.
     [1, () => pausedLeader({ pausedMs: 500 + upTo(800), cutOffMs: 200 + upTo(400) })],

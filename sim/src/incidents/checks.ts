@@ -66,10 +66,10 @@ function mergePeriods(periods: readonly Period[], gapMs: number): Period[] {
 function* compareOutages(
   label: string,
   observedPeriods: readonly Period[],
-  reported: readonly Period[],
+  reportedPeriods: readonly Period[],
 ): Iterable<string> {
-  for (const outage of mergePeriods([...observedPeriods, ...reported], 0)) {
-    const [seenMs = 0, reportedMs = 0] = [observedPeriods, reported].map((list) =>
+  for (const outage of mergePeriods([...observedPeriods, ...reportedPeriods], 0)) {
+    const [seenMs = 0, reportedMs = 0] = [observedPeriods, reportedPeriods].map((list) =>
       totalMs(list.filter((period) => overlaps(period, outage))),
     );
     if (!isNear(seenMs, reportedMs))
@@ -175,8 +175,8 @@ function* toldConnections(truth: GroundTruth, incidents: readonly Incident[]): I
       serviceEffects.flatMap(({ failing }) => failing.map(toPeriod)),
     );
     const observedCount = truth.failures.filter(({ service }) => service === name).length;
-    const reported = serviceEffects.reduce((sum, { failed }) => sum + failed, 0);
-    if (observedCount !== reported) yield `${observedCount} connections to ${name} failed, the stories tell ${reported}`;
+    const reportedCount = serviceEffects.reduce((sum, { failed }) => sum + failed, 0);
+    if (observedCount !== reportedCount) yield `${observedCount} connections to ${name} failed, the stories tell ${reportedCount}`;
   }
 }
 

@@ -27,7 +27,7 @@ interface IncidentsCommand {
   readonly print: (line: string) => void;
 }
 
-interface Result {
+interface SeedResult {
   readonly seed: number;
   readonly violation: readonly string[] | undefined;
 }
@@ -39,12 +39,12 @@ function incidentLines({ id, effect, steps }: Incident): string[] {
   return [`  incident ${id}: ${effect?.failure} ${effect?.noticed}`, ...lines];
 }
 
-async function runSeed(seed: number, { planted, mode, print }: IncidentsCommand): Promise<Result> {
+async function runSeed(seed: number, { planted, mode, print }: IncidentsCommand): Promise<SeedResult> {
   const trial = await Trial.start(seed, planted);
   const { random } = trial.scene.simulation;
   const violations: string[] = [];
   for (let scheduleNumber = 1; scheduleNumber <= schedulesPerSeed; scheduleNumber += 1) {
-    const { truth, incidents } = await trial.play(drawSchedule(random));
+    const { truth, incidents } = await trial.runSchedule(drawSchedule(random));
     violations.push(...findMismatches(truth, incidents).map((text) => `schedule ${scheduleNumber}: ${text}`));
     if (mode !== 'print') continue;
     const faults = truth.faults.map(
@@ -62,7 +62,7 @@ async function runSeed(seed: number, { planted, mode, print }: IncidentsCommand)
  */
 export async function runIncidentsCommand(command: IncidentsCommand): Promise<boolean> {
   const { mode, from, count, step, jobs, planted, json, print } = command;
-  const printResult = (result: Result) => {
+  const printResult = (result: SeedResult) => {
     if (json || mode === 'worker') print(JSON.stringify(result));
     else for (const text of result.violation ?? []) print(`seed ${result.seed}, ${text}`);
     return result.violation === undefined;
@@ -72,9 +72,9 @@ export async function runIncidentsCommand(command: IncidentsCommand): Promise<bo
     for (let seed = from; seed < from + count; seed += step) printResult(await runSeed(seed, command));
     return true;
   }
-  const range = { from, count, jobs, planted, flags: ['--stories'] };
-  const { passed, failed, crashed, seconds } = await runSeeds<Result>(
-    range,
+  const seedRange = { from, count, jobs, planted, flags: ['--stories'] };
+  const { passed, failed, crashed, seconds } = await runSeeds<SeedResult>(
+    seedRange,
     (result) => printResult(result) || planted === undefined,
   );
   const tally = `${(passed + failed) * schedulesPerSeed} schedules in ${seconds.toFixed(0)} s: ${passed} seeds agree with the clients, ${failed} do not`;

@@ -60,12 +60,12 @@ export class IncidentCluster {
       },
     });
     this.cluster.start();
-    const { world, client } = this.cluster.person('witness');
+    const { world, client } = this.cluster.adminClient('witness');
     const { log } = silentTelemetry(world, 'witness', 'witness');
     this.#client = client;
     this.#pods = new Informer<Pod>(client, podKind, { world, log });
     this.#pods.addHandlers({
-      changed: (pod, old) => this.#podChanged(pod, old),
+      changed: (pod, old) => this.#onPodChanged(pod, old),
       deleted: (pod) => this.#recordEvent('pod.removed', `pod/default/${pod.metadata.name}`),
     });
     const nodes = new Informer<Node>(client, nodeKind, { world, log });
@@ -100,7 +100,7 @@ export class IncidentCluster {
   /** Returns the instance of this component that is the leader, or an empty string. */
   leaderOf(kind: string): string {
     return (
-      [0, 1].map((index) => `${kind}-${index}`).find((name) => this.cluster.role(name) === 'active') ?? ''
+      [0, 1].map((index) => `${kind}-${index}`).find((name) => this.cluster.roleOf(name) === 'active') ?? ''
     );
   }
 
@@ -176,7 +176,7 @@ export class IncidentCluster {
     return JSON.parse(Buffer.from(payload).toString());
   }
 
-  #podChanged(pod: Pod, old: Pod | undefined): void {
+  #onPodChanged(pod: Pod, old: Pod | undefined): void {
     const subject = `pod/default/${pod.metadata.name}`;
     const becomes = (condition: (pod: Pod) => boolean) => condition(pod) && (old === undefined || !condition(old));
     if (old === undefined) this.#recordEvent('pod.created', subject);

@@ -24,22 +24,22 @@ const resolveWaitSeconds = { first: 4, max: 60 };
  */
 export class Trial {
   readonly scene: IncidentCluster;
-  /** The exports of the history service module. `retold` overwrites them to plant a bug. */
+  /** The exports of the history service module. `replayIncidents` overwrites them to plant a bug. */
   readonly #historyModule: object;
   readonly #serviceCaller: ServiceCaller;
   readonly #writer: SteadyWriter;
-  readonly #admin: ReturnType<IncidentCluster['cluster']['person']>;
+  readonly #admin: ReturnType<IncidentCluster['cluster']['adminClient']>;
 
   private constructor(scene: IncidentCluster, caller: ServiceCaller, historyModule: object) {
     this.#historyModule = historyModule;
     this.scene = scene;
     this.#serviceCaller = caller;
-    this.#admin = scene.cluster.person('author');
+    this.#admin = scene.cluster.adminClient('author');
     this.#writer = new SteadyWriter(scene.simulation.world('writer'));
   }
 
-  static async start(seed: number, planted?: HistoryBug): Promise<Trial> {
-    const historyModule = { ...(await importWithBug('@kubelab/history-service', planted)) };
+  static async start(seed: number, plantedBug?: HistoryBug): Promise<Trial> {
+    const historyModule = { ...(await importWithBug('@kubelab/history-service', plantedBug)) };
     const caller = new ServiceCaller();
     const scene = new IncidentCluster(seed, {
       startHistory: (...args) => historyModule.startHistory(...args),
@@ -61,25 +61,25 @@ export class Trial {
   }
 
   /** Applies the faults and their repairs. Returns what happened, and the new reports. */
-  async play(schedule: readonly PlannedFault[]): Promise<{ truth: GroundTruth; incidents: Incident[] }> {
+  async runSchedule(schedule: readonly PlannedFault[]): Promise<{ truth: GroundTruth; incidents: Incident[] }> {
     const { scene } = this;
     const startedAtMs = scene.nowMs;
     const faults: Fault[] = [];
     const earlierReports: IncidentSummary[] = [];
     const repairs: Promise<void>[] = [];
     await scene.advanceSeconds(1);
-    for (const planned of schedule) {
+    for (const plannedFault of schedule) {
       // Raise the write rate shortly before each fault, so that the start of an outage is measured precisely.
-      const warmUpMs = faults.length === 0 ? fastWritesMs : Math.min(fastWritesMs, planned.gapMs);
-      await scene.advanceSeconds(Math.max(0, planned.gapMs - warmUpMs) / 1_000);
+      const warmUpMs = faults.length === 0 ? fastWritesMs : Math.min(fastWritesMs, plannedFault.gapMs);
+      await scene.advanceSeconds(Math.max(0, plannedFault.gapMs - warmUpMs) / 1_000);
       this.#writer.fastWritesUntilMs = scene.nowMs + fastWritesMs;
       await scene.advanceSeconds(warmUpMs / 1_000);
-      if (planned.gapMs > 0) earlierReports.push(...(await scene.summaries(startedAtMs)));
+      if (plannedFault.gapMs > 0) earlierReports.push(...(await scene.summaries(startedAtMs)));
       const isUnaffected = (name: string) =>
         faults.every(({ victim, toMs }) => victim !== name || toMs < scene.nowMs - 3_000);
-      const fallbackVictims = planned.action === 'change' ? [] : scene.cluster.store.members();
-      const victim = [...this.#candidateVictims(planned), ...fallbackVictims].find(isUnaffected) ?? '';
-      const fault = { ...planned, victim, fromMs: scene.nowMs, toMs: Number.POSITIVE_INFINITY };
+      const fallbackVictims = plannedFault.action === 'change' ? [] : scene.cluster.store.members();
+      const victim = [...this.#candidateVictims(plannedFault), ...fallbackVictims].find(isUnaffected) ?? '';
+      const fault = { ...plannedFault, victim, fromMs: scene.nowMs, toMs: Number.POSITIVE_INFINITY };
       faults.push(fault);
       repairs.push(this.#injectAndRepair(fault));
     }
@@ -107,9 +107,9 @@ export class Trial {
   /**
    * Starts history-0 again with the given bug, and returns how it reports the incidents of the same period.
    */
-  async retold(incidents: readonly Incident[], planted: HistoryBug | undefined): Promise<Incident[]> {
+  async replayIncidents(incidents: readonly Incident[], plantedBug: HistoryBug | undefined): Promise<Incident[]> {
     const { scene } = this;
-    Object.assign(this.#historyModule, await importWithBug('@kubelab/history-service', planted));
+    Object.assign(this.#historyModule, await importWithBug('@kubelab/history-service', plantedBug));
     scene.crash('history-0');
     scene.restart('history-0');
     await scene.advanceSeconds(1);

@@ -144,9 +144,9 @@ async function runManySeeds(command: ClusterCommand, { print, progress }: Output
   for (const seed of crashed) print(`seed ${seed}: its process crashed or timed out`);
   const failureCount = failed + crashed.length;
   if (json) return failureCount === 0;
-  const perMinute = ((passed + failed) / seconds) * 60;
+  const seedsPerMinute = ((passed + failed) / seconds) * 60;
   print(
-    `${(virtualMs / 3_600_000).toFixed(1)} hours of cluster time in ${seconds.toFixed(0)} s (${perMinute.toFixed(1)} seeds/min)`,
+    `${(virtualMs / 3_600_000).toFixed(1)} hours of cluster time in ${seconds.toFixed(0)} s (${seedsPerMinute.toFixed(1)} seeds/min)`,
   );
   print(`${passed} passed, ${failureCount} failed`);
   return failureCount === 0;

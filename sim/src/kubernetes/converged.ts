@@ -76,8 +76,8 @@ function checkStatefulSets(history: History): string[] {
     const activePods = activePodsOf(history, metadata.uid);
     const podNames = activePods.map((pod) => pod.metadata.name).sort();
     if (podNames.join() !== expectedNames.join()) return `StatefulSet ${metadata.name} has [${podNames}], not [${expectedNames}]`;
-    const roll = spec?.template?.metadata?.annotations?.roll;
-    const outdatedPods = activePods.filter((pod) => pod.metadata.annotations?.roll !== roll);
+    const rolloutId = spec?.template?.metadata?.annotations?.roll;
+    const outdatedPods = activePods.filter((pod) => pod.metadata.annotations?.roll !== rolloutId);
     if (outdatedPods.length > 0) return `StatefulSet ${metadata.name} has ${outdatedPods.length} pods of an older template`;
     const { readyReplicas = 0, observedGeneration } = status ?? {};
     const isUpToDate = readyReplicas === expectedNames.length && observedGeneration === metadata.generation;

@@ -2,7 +2,7 @@ import { isKubeObject, type KubeObject } from '@kubelab/api';
 import { prefixEnd, type Store, StoreError } from '@kubelab/store';
 import type { World } from '@kubelab/world';
 
-const prefix = '/registry/';
+const registryPrefix = '/registry/';
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
@@ -22,7 +22,7 @@ export interface Change {
 export class History {
   readonly #objects = new Map<string, KubeObject>();
   readonly #listeners: ((change: Change) => void)[] = [];
-  readonly #revisions = new Map<string, number>();
+  readonly #revisionByKey = new Map<string, number>();
   writeCount = 0;
   revision = 0;
 
@@ -46,12 +46,12 @@ export class History {
   }
 
   revisionOf(key: string): number | undefined {
-    return this.#revisions.get(key);
+    return this.#revisionByKey.get(key);
   }
 
   /** Watches etcd until the simulation ends, and reconnects after errors. */
   async watchStore(world: World, store: Store): Promise<void> {
-    const key = encoder.encode(prefix);
+    const key = encoder.encode(registryPrefix);
     for (;;) {
       try {
         const watch = store.watch({ key, rangeEnd: prefixEnd(key), startRevision: this.revision + 1 });
@@ -74,7 +74,7 @@ export class History {
     const old = this.#objects.get(key);
     if (object === undefined) this.#objects.delete(key);
     else this.#objects.set(key, object);
-    this.#revisions.set(key, revision);
+    this.#revisionByKey.set(key, revision);
     this.writeCount += 1;
     this.revision = Math.max(this.revision, revision - 1);
     for (const listener of this.#listeners) listener({ key, revision, old, object });

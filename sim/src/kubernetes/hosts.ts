@@ -162,12 +162,12 @@ export class SimulatedCluster {
     return unready.map(([name]) => name).join(', ');
   }
 
-  role(name: string): string {
+  roleOf(name: string): string {
     return this.#hosts.get(name)?.runningComponent?.role() ?? '';
   }
 
   /** Creates a cluster-admin API client on a simulated host outside the cluster. */
-  person(name: string): { readonly world: World; readonly client: Client } {
+  adminClient(name: string): { readonly world: World; readonly client: Client } {
     const world = this.#simulation.world(name);
     const tls = tlsOf('kubernetes-admin', ['system:masters']);
     return { world, client: this.#createClient(world, tls, apiservers) };

@@ -95,9 +95,9 @@ export class ClusterInvariants {
 
   #setPodLimit(object: KubeObject, count: number): void {
     const uid = object.metadata.uid ?? '';
-    const recent = this.#podLimits.get(uid) ?? new SlidingMax();
-    recent.set(count, this.#dependencies.nowMs());
-    this.#podLimits.set(uid, recent);
+    const limitWindow = this.#podLimits.get(uid) ?? new SlidingMax();
+    limitWindow.set(count, this.#dependencies.nowMs());
+    this.#podLimits.set(uid, limitWindow);
   }
 
   #podLimit(uid: string): number {

@@ -24,15 +24,15 @@ export const faultMinutesDefault = 2;
  */
 const convergeTimeoutMs = 180_000;
 /** How long the converged cluster is observed, to check that its controllers have stopped writing. */
-const quietMs = 60_000;
+const quietPeriodMs = 60_000;
 /**
  * How long the final convergence check is retried. A single check can fail while a write is still
  * replicating.
  */
 const finalCheckMs = 5_000;
-/** The maximum number of writes during `quietMs`, not counting Leases, Nodes and Events. */
+/** The maximum number of writes during `quietPeriodMs`, not counting Leases, Nodes and Events. */
 const quietWritesMax = 20;
-const pollMs = 500;
+const pollIntervalMs = 500;
 /** The maximum number of simulator events per virtual second. A higher rate is reported as a livelock. */
 const eventsPerSecondMax = 50_000;
 
@@ -164,11 +164,11 @@ class ClusterRun {
     void this.#history.watchStore(observer.world, observer.store);
     if (!(await this.#runUntil(readyTimeoutMs, () => cluster.isReady())))
       return this.#failTimedOut('ready', readyTimeoutMs, [`not ready: ${cluster.describeUnready()}`]);
-    const user = new SimulatedUser({ ...cluster.person('person'), note: (line) => this.#note(line) });
+    const user = new SimulatedUser({ ...cluster.adminClient('person'), note: (line) => this.#note(line) });
     this.#watchers = watcherHosts.map(
-      (host) => new Watcher(cluster.person(host), (violation) => this.#fail(violation)),
+      (host) => new Watcher(cluster.adminClient(host), (violation) => this.#fail(violation)),
     );
-    await this.#runUntilSettled(user.prepare(), readyTimeoutMs);
+    await this.#runUntilSettled(user.createInitialObjects(), readyTimeoutMs);
     if (!(await this.#runUntil(setupTimeoutMs, () => this.#convergenceProblems().length === 0)))
       return this.#failTimedOut('calm', setupTimeoutMs, this.#convergenceProblems());
     this.#note('the cluster is at rest; faults begin');
@@ -200,7 +200,7 @@ class ClusterRun {
       if (kind !== 'Lease' && kind !== 'Node' && kind !== 'Event')
         writesByKey.set(key, (writesByKey.get(key) ?? 0) + 1);
     });
-    await this.#runUntil(quietMs, () => false);
+    await this.#runUntil(quietPeriodMs, () => false);
     if (this.#violation !== undefined) return;
     const sum = [...writesByKey.values()].reduce((all, count) => all + count, 0);
     if (sum > quietWritesMax) {
@@ -217,7 +217,7 @@ class ClusterRun {
   #convergenceProblems(): string[] {
     const cluster = this.#cluster;
     const leaseProblems = (['controller-manager', 'scheduler'] as const).flatMap((name) => {
-      const activeInstances = [0, 1].map((index) => `${name}-${index}`).filter((host) => cluster.role(host) === 'active');
+      const activeInstances = [0, 1].map((index) => `${name}-${index}`).filter((host) => cluster.roleOf(host) === 'active');
       const holder = leaseHolderOf(this.#history, `kube-${name}`);
       return activeInstances.length === 1 && activeInstances[0] === holder
         ? []
@@ -251,9 +251,9 @@ class ClusterRun {
     const simulation = this.#simulation;
     const endMs = simulation.nowMs + ms;
     while (simulation.nowMs < endMs && this.#violation === undefined) {
-      const eventLimit = simulation.events + (eventsPerSecondMax * pollMs) / 1_000;
+      const eventLimit = simulation.events + (eventsPerSecondMax * pollIntervalMs) / 1_000;
       await simulation.run({
-        untilMs: Math.min(endMs, simulation.nowMs + pollMs),
+        untilMs: Math.min(endMs, simulation.nowMs + pollIntervalMs),
         until: () => simulation.events > eventLimit || this.#violation !== undefined,
       });
       this.#cluster.recordStatus();

@@ -29,7 +29,7 @@ import {
 
 /** How long a failed request is retried. */
 const retryTimeoutMs = 60_000;
-const retryMs = 500;
+const retryDelayMs = 500;
 const drainTimeoutMs = 30_000;
 
 /**
@@ -119,7 +119,7 @@ export class SimulatedUser {
     this.#note = dependencies.note;
   }
 
-  async prepare(): Promise<void> {
+  async createInitialObjects(): Promise<void> {
     for (const [kind, object] of initialObjects()) await this.#create(kind, object);
   }
 
@@ -141,9 +141,9 @@ export class SimulatedUser {
   async #perform({ id, kind }: Action): Promise<void> {
     switch (kind.kind) {
       case 'scale':
-        return this.#patch(kind.workloadIndex, { spec: { replicas: kind.replicas } });
+        return this.#patchWorkload(kind.workloadIndex, { spec: { replicas: kind.replicas } });
       case 'roll':
-        return this.#patch(kind.workloadIndex, {
+        return this.#patchWorkload(kind.workloadIndex, {
           spec: { template: { metadata: { annotations: { roll: String(id) } } } },
         });
       case 'deletePod':
@@ -173,7 +173,7 @@ export class SimulatedUser {
         if (error.code === 404 || error.reason === 'AlreadyExists') return undefined;
         if (this.#world.clock.monotonicMs() > deadlineMs) throw error;
       }
-      await this.#world.timers.sleep(retryMs);
+      await this.#world.timers.sleep(retryDelayMs);
     }
   }
 
@@ -185,7 +185,7 @@ export class SimulatedUser {
     await this.#retry(() => this.#client.for(kind).delete({ namespace, name }, { propagationPolicy }));
   }
 
-  async #patch(workloadIndex: number, patch: unknown): Promise<void> {
+  async #patchWorkload(workloadIndex: number, patch: unknown): Promise<void> {
     const [workloadKind, name = ''] = scalableWorkloads[workloadIndex] ?? [];
     const kind = workloadKind === 'deployment' ? deploymentKind : statefulSetKind;
     await this.#retry(() => this.#client.for(kind).patch({ namespace, name }, 'merge', patch));

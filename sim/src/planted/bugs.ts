@@ -267,7 +267,7 @@ export function isControllerBug(name: string): name is ControllerBug {
  * Applies the edits of one file. Throws if an edit does not match exactly once: then the code has changed,
  * and the bug's edits need an update.
  */
-export function plant(code: string, edits: readonly Edit[]): string {
+export function applyEdits(code: string, edits: readonly Edit[]): string {
   return edits.reduce((text, { file, find, replace }) => {
     const parts = text.split(find);
     if (parts.length !== 2)

@@ -1,5 +1,5 @@
 import type { InitializeHook, LoadHook, ResolveHook } from 'node:module';
-import { controllerBugs, type Edit, historyBugs, plant, storeBugs } from './bugs.js';
+import { controllerBugs, type Edit, historyBugs, applyEdits, storeBugs } from './bugs.js';
 
 /*
  * Hooks for Node.js' module loader. A module whose URL ends with `?planted=BUG` is loaded with that
@@ -14,20 +14,20 @@ const bugs: Readonly<Record<string, { readonly edits: readonly Edit[] }>> = {
 const serviceRoot = /^.*\/dist\/src\//;
 
 /** If set, the URL of the module to load in place of the process's entry point. */
-let program: string | undefined;
+let entryPointUrl: string | undefined;
 
 export const initialize: InitializeHook<{ readonly program?: string } | undefined> = (data) => {
-  program = data?.program;
+  entryPointUrl = data?.program;
 };
 
 export const resolve: ResolveHook = async (specifier, context, nextResolve) => {
   const { parentURL } = context;
-  if (parentURL === undefined && program !== undefined) return { url: program, shortCircuit: true };
-  const resolved = await nextResolve(specifier, context);
+  if (parentURL === undefined && entryPointUrl !== undefined) return { url: entryPointUrl, shortCircuit: true };
+  const resolution = await nextResolve(specifier, context);
   const bug = parentURL === undefined ? null : new URL(parentURL).searchParams.get('planted');
-  const isSameService = serviceRoot.exec(resolved.url)?.[0] === serviceRoot.exec(parentURL ?? '')?.[0];
-  if (bug === null || !isSameService || resolved.url.includes('?')) return resolved;
-  return { ...resolved, url: `${resolved.url}?planted=${bug}` };
+  const isSameService = serviceRoot.exec(resolution.url)?.[0] === serviceRoot.exec(parentURL ?? '')?.[0];
+  if (bug === null || !isSameService || resolution.url.includes('?')) return resolution;
+  return { ...resolution, url: `${resolution.url}?planted=${bug}` };
 };
 
 export const load: LoadHook = async (url, context, nextLoad) => {
@@ -36,5 +36,5 @@ export const load: LoadHook = async (url, context, nextLoad) => {
   if (bug === null) return loadResult;
   const file = new URL(url).pathname.replace(serviceRoot, '');
   const edits = (bugs[bug]?.edits ?? []).filter((edit) => edit.file === file);
-  return edits.length === 0 ? loadResult : { ...loadResult, source: plant(String(loadResult.source), edits) };
+  return edits.length === 0 ? loadResult : { ...loadResult, source: applyEdits(String(loadResult.source), edits) };
 };

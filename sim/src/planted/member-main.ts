@@ -21,6 +21,6 @@ if (bug !== '' && basename(process.argv[1] ?? '') === 'etcd-raft.mjs') {
     );
   if (!isStoreBug(bug))
     exitWithError(`KUBELAB_PLANTED is one of ${Object.keys(storeBugs).join(', ')}, not '${bug}'`);
-  const program = new URL('main.js', import.meta.resolve('@kubelab/etcd-raft'));
-  register('./hooks.js', import.meta.url, { data: { program: `${program}?planted=${bug}` } });
+  const entryPointUrl = new URL('main.js', import.meta.resolve('@kubelab/etcd-raft'));
+  register('./hooks.js', import.meta.url, { data: { program: `${entryPointUrl}?planted=${bug}` } });
 }

@@ -57,19 +57,19 @@ export async function readCluster(world: World, dataDirectory: string): Promise<
       return undefined;
     throw error;
   }
-  const parsed = parseClusterFile(clusterFile, bytes);
-  const hollowNodes = typeof parsed.hollowNodes === 'number' ? parsed.hollowNodes : 0;
-  const schedulerConfig = typeof parsed.schedulerConfig === 'string' ? parsed.schedulerConfig : undefined;
-  const dnsUpstream = typeof parsed.dnsUpstream === 'string' ? parsed.dnsUpstream : undefined;
-  const runtime = runtimeNames.find((name) => name === parsed.runtime) ?? 'process';
-  const proxyMode = proxyModes.find((name) => name === parsed.proxyMode);
-  const ociRuntime = ociRuntimeNames.find((name) => name === parsed.ociRuntime);
-  const placement = placements.find((name) => name === parsed.placement);
-  const { containerRuntimeEndpoint: endpoint } = parsed;
-  const remote = typeof endpoint === 'string' ? { containerRuntimeEndpoint: endpoint } : {};
-  const ipFamilies = ipFamilyChoices.find((name) => name === parsed.ipFamilies) ?? 'ipv4';
-  const containersOption = parsed.containers === true ? { containers: true } : {};
-  const { port, nodes } = parsed;
+  const document = parseClusterFile(clusterFile, bytes);
+  const hollowNodes = typeof document.hollowNodes === 'number' ? document.hollowNodes : 0;
+  const schedulerConfig = typeof document.schedulerConfig === 'string' ? document.schedulerConfig : undefined;
+  const dnsUpstream = typeof document.dnsUpstream === 'string' ? document.dnsUpstream : undefined;
+  const runtime = runtimeNames.find((name) => name === document.runtime) ?? 'process';
+  const proxyMode = proxyModes.find((name) => name === document.proxyMode);
+  const ociRuntime = ociRuntimeNames.find((name) => name === document.ociRuntime);
+  const placement = placements.find((name) => name === document.placement);
+  const { containerRuntimeEndpoint: endpoint } = document;
+  const remoteRuntimeOption = typeof endpoint === 'string' ? { containerRuntimeEndpoint: endpoint } : {};
+  const ipFamilies = ipFamilyChoices.find((name) => name === document.ipFamilies) ?? 'ipv4';
+  const containersOption = document.containers === true ? { containers: true } : {};
+  const { port, nodes } = document;
   return {
     port,
     nodes,
@@ -79,24 +79,24 @@ export async function readCluster(world: World, dataDirectory: string): Promise<
     dataDirectory,
     runtime,
     ipFamilies,
-    ...remote,
+    ...remoteRuntimeOption,
     ...containersOption,
-    ...(parsed.withoutHistory === true ? { withoutHistory: true } : {}),
-    ...(parsed.byHand === true ? { byHand: true } : {}),
-    ...(parsed.fromMachine === true ? { fromMachine: true } : {}),
-    ...(typeof parsed.startedAtMs === 'number' ? { startedAtMs: parsed.startedAtMs } : {}),
-    ...(isPublishedPorts(parsed.published) ? { published: parsed.published } : {}),
-    ...(typeof parsed.members === 'number' ? { members: parsed.members } : {}),
-    ...parseStoredTopology(parsed),
-    ...parseStoredVersion(clusterFile, parsed.kubernetesVersion),
-    ...(typeof parsed.advertiseAddress === 'string' ? { advertiseAddress: parsed.advertiseAddress } : {}),
-    ...(typeof parsed.historyMiB === 'number' ? { historyMiB: parsed.historyMiB } : {}),
-    ...(typeof parsed.historyHours === 'number' ? { historyHours: parsed.historyHours } : {}),
-    ...(parsed.timings === 'kubernetes' ? { timings: parsed.timings } : {}),
-    ...(parsed.strict === true ? { strict: true } : {}),
-    ...(typeof parsed.endpointDelay === 'string' ? { endpointDelay: parsed.endpointDelay } : {}),
-    ...(typeof parsed.auditPolicyFile === 'string' ? { auditPolicyFile: parsed.auditPolicyFile } : {}),
-    ...(typeof parsed.electOnDisconnect === 'boolean' ? { electOnDisconnect: parsed.electOnDisconnect } : {}),
+    ...(document.withoutHistory === true ? { withoutHistory: true } : {}),
+    ...(document.byHand === true ? { byHand: true } : {}),
+    ...(document.fromMachine === true ? { fromMachine: true } : {}),
+    ...(typeof document.startedAtMs === 'number' ? { startedAtMs: document.startedAtMs } : {}),
+    ...(isPublishedPorts(document.published) ? { published: document.published } : {}),
+    ...(typeof document.members === 'number' ? { members: document.members } : {}),
+    ...parseStoredTopology(document),
+    ...parseStoredVersion(clusterFile, document.kubernetesVersion),
+    ...(typeof document.advertiseAddress === 'string' ? { advertiseAddress: document.advertiseAddress } : {}),
+    ...(typeof document.historyMiB === 'number' ? { historyMiB: document.historyMiB } : {}),
+    ...(typeof document.historyHours === 'number' ? { historyHours: document.historyHours } : {}),
+    ...(document.timings === 'kubernetes' ? { timings: document.timings } : {}),
+    ...(document.strict === true ? { strict: true } : {}),
+    ...(typeof document.endpointDelay === 'string' ? { endpointDelay: document.endpointDelay } : {}),
+    ...(typeof document.auditPolicyFile === 'string' ? { auditPolicyFile: document.auditPolicyFile } : {}),
+    ...(typeof document.electOnDisconnect === 'boolean' ? { electOnDisconnect: document.electOnDisconnect } : {}),
     ...(proxyMode === undefined ? {} : { proxyMode }),
     ...(ociRuntime === undefined ? {} : { ociRuntime }),
     ...(placement === undefined ? {} : { placement }),

@@ -76,7 +76,7 @@ export function containerDeployment(
     advertised: (instance, port) => `${containerIp(instance)}:${containerPort(instance, port)}`,
     containerIp: containerIp,
     dataDirectory: () => '/data',
-    pki: '/pki',
+    pkiDirectory: '/pki',
   };
 }
 
@@ -96,5 +96,5 @@ export function composeDeployment(
     nodeIp: (node) => machineIp(netExpression, node),
     settings: { ...settings, containerSupervisor: addressText(supervisorContainer) },
   });
-  return { ...containerLayout, peersIn: 'file', published: (port) => `127.0.0.1:${portExpression(port)}` };
+  return { ...containerLayout, peerFlagsMode: 'file', published: (port) => `127.0.0.1:${portExpression(port)}` };
 }

@@ -15,9 +15,9 @@ import { type ClusterOptions, imageStorePath, registryConfigPath, topologyOf } f
  * the advertised address, if there is one.
  */
 export function processDeployment(options: ClusterOptions): ClusterLayout {
-  const addressOf = (instance: Instance, port: string) => {
-    const loopback = local(localPort(instance, port, options.port));
-    const servesApi = instance.description.identity.servesApi === true && port === 'secure';
+  const addressOf = (instance: Instance, portName: string) => {
+    const loopback = local(localPort(instance, portName, options.port));
+    const servesApi = instance.description.identity.servesApi === true && portName === 'secure';
     return addressText({ ...loopback, host: (servesApi && options.advertiseAddress) || loopback.host });
   };
   return {
@@ -29,8 +29,8 @@ export function processDeployment(options: ClusterOptions): ClusterLayout {
     advertised: addressOf,
     containerIp: () => undefined,
     dataDirectory: ({ name }) => `${options.dataDirectory}/${name}`,
-    pki: `${options.dataDirectory}/pki`,
-    peersIn: 'flagsAndFile',
+    pkiDirectory: `${options.dataDirectory}/pki`,
+    peerFlagsMode: 'flagsAndFile',
   };
 }
 
@@ -55,7 +55,7 @@ function networkLayoutOf(options: ClusterOptions): Network {
 
 function settings(options: ClusterOptions): Settings {
   return {
-    ...runtimeSettings(options),
+    ...runtimeSettingsOf(options),
     advertisedApi: options.advertiseAddress && `${options.advertiseAddress}:${options.port}`,
     containerRuntimeEndpoint: options.containerRuntimeEndpoint,
     proxyMode: options.proxyMode,
@@ -72,12 +72,12 @@ function settings(options: ClusterOptions): Settings {
     egressSocket: options.egressSocket,
     volumeDirectory: `${options.dataDirectory}/volumes`,
     diskDirectory: `${options.dataDirectory}/volumes/disks`,
-    proxyMeeting: addressText(networkOf(options).proxyMeeting),
+    proxyCoordinationAddress: addressText(networkOf(options).proxyMeeting),
     supervisor: addressText(ports(options.port).supervisor),
   };
 }
 
-function runtimeSettings(options: ClusterOptions): Partial<Settings> {
+function runtimeSettingsOf(options: ClusterOptions): Partial<Settings> {
   if (options.runtime !== 'namespace') {
     const { dnsServers = 0 } = topologyOf(options);
     const servers = Array.from({ length: dnsServers }, (_, index) => networkLayoutOf(options).dnsListen(index));

@@ -50,8 +50,8 @@ export function publishedPorts(instance: Instance, topology: Topology): string[]
     return `${isExposed ? addressExpression : '127.0.0.1'}:${port}:${container}`;
   });
   // Services may have no authentication, so KUBELAB_ADDRESS does not expose them to a network.
-  const ranges = (instance.description.container.publishes?.(topology) ?? []).map(
+  const rangeEntries = (instance.description.container.publishedPorts?.(topology) ?? []).map(
     (range) => `127.0.0.1:${rangeText(range, portExpression)}:${rangeText(range)}`,
   );
-  return [...namedPortEntries, ...ranges];
+  return [...namedPortEntries, ...rangeEntries];
 }

@@ -5,7 +5,7 @@ import {
   parseInstanceName,
   instancesOf,
   localPort,
-  programOf,
+  programPathOf,
   publishedNodePorts,
 } from '@kubelab/topology';
 import type { Address } from '@kubelab/world';
@@ -45,12 +45,12 @@ export function components(options: ClusterOptions): ComponentSpec[] {
   if (options.simulatedAddresses !== undefined)
     return [...options.simulatedAddresses].flatMap(([name, listen]) => {
       const kind = parseInstanceName(name)?.description.kind;
-      return kind === undefined ? [] : [{ name, kind, listen, entry: programOf(kind), args: [], ports: [] }];
+      return kind === undefined ? [] : [{ name, kind, listen, entry: programPathOf(kind), args: [], ports: [] }];
     });
   const deployment = processDeployment(options);
   return instancesOf(topologyOf(options)).map((instance) => {
     const { name, description } = instance;
-    const commonFields = { name, kind: description.kind, entry: programOf(description.kind) };
+    const commonFields = { name, kind: description.kind, entry: programPathOf(description.kind) };
     if (options.containers === true)
       return { ...commonFields, args: [], listen: reachableAddress(options, instance, 'wire'), ports: [] };
     const flags = flagsOf(deployment, instance).flatMap(([flag, value]) =>

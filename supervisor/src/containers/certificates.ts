@@ -52,10 +52,10 @@ export async function addContainerCertificates(
   net: string,
 ): Promise<void> {
   const { pki } = clusterPaths(cluster.dataDirectory);
-  const present = await world.disk.list(pki);
+  const existingFiles = await world.disk.list(pki);
   // Only new certificates are checked. Checking all would block the supervisor too long on a busy machine.
   const isNew = ({ name }: CertificateRequest) =>
-    cluster.own?.[name]?.phase === 'joining' || !present.includes(expiredFile(`${name}.crt`));
+    cluster.own?.[name]?.phase === 'joining' || !existingFiles.includes(expiredFile(`${name}.crt`));
   const requests = composeCertificateRequests(cluster, net).filter(isNew);
   if (requests.length > 0) await issueValidAndExpired(world, pki, requests);
 }

@@ -8,10 +8,10 @@ const pollMs = 20;
 /** Tolerated time without a response, because a component can stall briefly on a busy machine. */
 const unresponsiveMsMax = 4_000;
 /** Together, these timeouts stay below the deadline of `supervisor.control`. */
-const restartMsMax = 20_000;
+const restartTimeoutMs = 20_000;
 const exitTimeoutMs = 5_000;
 /** To pause itself, a component first has to start a helper process. */
-const requestMsMax = 12_000;
+const requestTimeoutMs = 12_000;
 /** A component acts up to 100 ms after its response (packages/component, self-control.adapter.ts). */
 const actionDelayMs = 150;
 
@@ -19,7 +19,7 @@ export interface ControlDependencies {
   readonly context: WireContext;
   readonly tls: TlsMaterial;
   /** Gives a component a new certificate, which it reads at its next start. */
-  readonly reissue: (name: string) => Promise<void>;
+  readonly reissueCertificate: (name: string) => Promise<void>;
 }
 
 /**
@@ -74,7 +74,7 @@ class ContainerControl {
       const { state, needsDocker } = this.#status;
       const mayBeBusy = needsDocker !== undefined && (state === 'paused' || state === 'unresponsive');
       if (state !== 'restarting' && !mayBeBusy) return this.#status;
-      if (clock.monotonicMs() - startedAtMs > (mayBeBusy ? unresponsiveMsMax : restartMsMax)) return this.#status;
+      if (clock.monotonicMs() - startedAtMs > (mayBeBusy ? unresponsiveMsMax : restartTimeoutMs)) return this.#status;
       await timers.sleep(pollMs * 5);
     }
   }
@@ -99,17 +99,17 @@ class ContainerControl {
       case 'resume':
         return;
       case 'start':
-        if (isStopped) await this.#release('start');
+        if (isStopped) await this.#startHeldComponent('start');
         return;
       case 'restart':
-        return isStopped ? this.#release('start') : this.#requestExit('restart');
+        return isStopped ? this.#startHeldComponent('start') : this.#requestExit('restart');
       case 'renew':
-        await this.#dependencies.reissue(this.#target.spec.name);
-        if (isExpired) await this.#release('renew');
+        await this.#dependencies.reissueCertificate(this.#target.spec.name);
+        if (isExpired) await this.#startHeldComponent('renew');
         else if (!isStopped) await this.#requestExit('restart');
         return;
       case 'expire':
-        if (isStopped) await this.#release('start');
+        if (isStopped) await this.#startHeldComponent('start');
         if (!isExpired) await this.#requestExit('expire');
         return;
       default:
@@ -121,7 +121,7 @@ class ContainerControl {
     // Only a running kubelet can stop its pods.
     const stopsPods = wholeNode && this.#target.spec.kind === 'kubelet';
     if (isStopped && !stopsPods) return;
-    if (isStopped) await this.#release('start');
+    if (isStopped) await this.#startHeldComponent('start');
     await this.#requestExit('stop', wholeNode);
   }
 
@@ -144,14 +144,14 @@ class ContainerControl {
    * A stopped component leaves a placeholder process in its container. This method makes that process exit,
    * so that Docker starts the component again.
    */
-  async #release(action: 'start' | 'renew'): Promise<void> {
+  async #startHeldComponent(action: 'start' | 'renew'): Promise<void> {
     this.#target.expectRestart({ counts: false });
     await this.#sendToHoldPort(action);
   }
 
   async #send(action: string, wholeNode: boolean): Promise<void> {
     const message = { head: { action, wholeNode }, payload: noBytes };
-    await this.#target.client.request('debug.process', message, { deadlineMs: requestMsMax });
+    await this.#target.client.request('debug.process', message, { deadlineMs: requestTimeoutMs });
   }
 
   /** Sends the action to the port that still responds while the component is paused or stopped. */

@@ -69,7 +69,7 @@ export async function startContainerSupervisor(
       // One component is queried at a time, to leave the CPU to the components that are starting.
       do {
         for (const container of containers.all)
-          while (shouldWaitFor(container) && !(await container.reported()).ready) await timers.sleep(pollMs);
+          while (shouldWaitFor(container) && !(await container.queryReportedStatus()).ready) await timers.sleep(pollMs);
       } while (!isClosed && !(await status()).ready);
     },
     close: async () => {

@@ -12,7 +12,7 @@ import { dockerAdvice, type UnresponsiveCause } from '../control/docker-advice.j
 /** A component that responds within this time needs no further connections to determine its state. */
 const fastResponseMs = 100;
 /** Docker restarts a container within this time, unless the user stopped the container. */
-const restartMs = 3_000;
+const dockerRestartMs = 3_000;
 /** The timeout for an expected restart. Docker's backoff grows with each quick exit. */
 const expectedRestartMs = 30_000;
 
@@ -46,7 +46,7 @@ export class WatchedContainer {
       tls,
       to: spec.name,
       // Counts restarts even while no client asks for the status.
-      onOpen: () => void this.reported(),
+      onOpen: () => void this.queryReportedStatus(),
       onClose: () => {
         this.#disconnectedAtMs = context.world.clock.monotonicMs();
       },
@@ -62,7 +62,7 @@ export class WatchedContainer {
   }
 
   /** Returns the status that the component reports itself. */
-  async reported(): Promise<ComponentStatus> {
+  async queryReportedStatus(): Promise<ComponentStatus> {
     const status = await queryComponentStatus(this.#context.world, this.spec, this.client);
     const { startTime } = status;
     if (startTime !== undefined && startTime !== this.#startTime) {
@@ -75,8 +75,8 @@ export class WatchedContainer {
 
   async status(): Promise<ComponentStatus> {
     const { world } = this.#context;
-    const reported = this.reported();
-    const fastResponse = await Promise.race([reported, world.timers.sleep(fastResponseMs)]);
+    const statusRequest = this.queryReportedStatus();
+    const fastResponse = await Promise.race([statusRequest, world.timers.sleep(fastResponseMs)]);
     if (fastResponse !== undefined && fastResponse.state !== 'unresponsive') return fastResponse;
     const { listen } = this.spec;
     const probeWirePort = (signal: AbortSignal) => probeForFailure(world, listen, this.#tls, { signal });
@@ -95,7 +95,7 @@ export class WatchedContainer {
     const fallbackCause = holdPortFailure === 'unreachable' ? 'gone' : 'unknown';
     const cause = holdPortFailure === 'refused' ? unresponsiveCauseOf(await wirePortFailure) : fallbackCause;
     const hasExited = !this.client.connected && (cause === 'gone' || cause === 'ended');
-    const lateStatus = hasExited ? undefined : await reported;
+    const lateStatus = hasExited ? undefined : await statusRequest;
     if (lateStatus !== undefined && lateStatus.state !== 'unresponsive') return lateStatus;
     const status = this.#unresponsiveStatus(cause);
     const mayBeBusy = lateStatus?.mayBeBusy && (cause === undefined || ['frozen', 'unknown'].includes(cause));
@@ -132,7 +132,7 @@ export class WatchedContainer {
     if (this.#expectedRestart !== undefined && nowMs - this.#expectedRestart.atMs < expectedRestartMs)
       return this.#placeholderStatus('restarting');
     return {
-      ...this.#placeholderStatus(nowMs - this.#disconnectedAtMs < restartMs ? 'restarting' : 'stopped'),
+      ...this.#placeholderStatus(nowMs - this.#disconnectedAtMs < dockerRestartMs ? 'restarting' : 'stopped'),
       needsDocker,
     };
   }

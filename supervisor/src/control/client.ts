@@ -12,7 +12,7 @@ import type { Change, ChangeProgress } from './reconfigure-contract.js';
 
 const defaultTimeoutMs = 15_000;
 /** Before it accepts a change, the supervisor may wait 30 s for a list of pods. */
-const reconfigureMs = 45_000;
+const reconfigureTimeoutMs = 45_000;
 /**
  * The supervisor waits 1.5 s for unresponsive components. The remaining time is a margin for a busy machine.
  */
@@ -29,7 +29,7 @@ const containerTimeoutFactor = 4;
  */
 const slowResponseMs = 15_000;
 /** These methods can be sent twice. Others are only retried if they were certainly not sent. */
-const repeatableMethods: readonly string[] = [
+const idempotentMethods: readonly string[] = [
   supervisorMethods.status,
   supervisorMethods.progress,
   supervisorMethods.changeProgress,
@@ -55,7 +55,7 @@ export interface SupervisorClient {
   progress(ready: number): Promise<ClusterStatus>;
   control(request: ControlRequest): Promise<readonly AffectedComponent[]>;
   /** Adds, removes or replaces a component. Returns the names of the affected instances. */
-  reshape(change: Change): Promise<readonly string[]>;
+  reconfigure(change: Change): Promise<readonly string[]>;
   changeProgress(name: string): Promise<ChangeProgress>;
   shutdown(): Promise<void>;
   close(): Promise<void>;
@@ -95,7 +95,7 @@ function dialSupervisor(context: WireContext, cluster: ClusterOptions, tls: TlsM
   });
   const call = async (method: string, head: object, withinMs: number): Promise<unknown> => {
     const deadline = new LoadAwareDeadline(world, slowResponseMs);
-    const isIdempotent = repeatableMethods.includes(method);
+    const isIdempotent = idempotentMethods.includes(method);
     for (let attempt = 1; ; attempt += 1) {
       const closedConnections = openedConnections - Number(client.connected);
       const absenceAbort = new AbortController();
@@ -151,13 +151,13 @@ export function connectSupervisor(
       const states = stringsIn(head, 'states');
       return stringsIn(head, 'names').map((name, at) => ({ name, before: states[at] ?? '' }));
     },
-    reshape: async (change) =>
-      stringsIn(await call(supervisorMethods.reshape, change, reconfigureMs), 'names'),
+    reconfigure: async (change) =>
+      stringsIn(await call(supervisorMethods.reshape, change, reconfigureTimeoutMs), 'names'),
     changeProgress: async (name) => {
       const head = await call(supervisorMethods.changeProgress, { name }, defaultTimeoutMs);
       const { done, waitsFor } = isRecord(head) ? head : {};
-      const reason = typeof waitsFor === 'string' ? { waitsFor } : {};
-      return { name, steps: stringsIn(head, 'steps'), done: done === true, ...reason };
+      const waitReason = typeof waitsFor === 'string' ? { waitsFor } : {};
+      return { name, steps: stringsIn(head, 'steps'), done: done === true, ...waitReason };
     },
     shutdown: async () => {
       await call(supervisorMethods.shutdown, {}, connectDeadlineMs);

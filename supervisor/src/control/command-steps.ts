@@ -4,7 +4,7 @@ import type { ControlAction } from './contract.js';
 
 type Action = ControlAction | 'remove' | 'replace';
 
-const phrases: Readonly<Record<Action, (targetList: string) => string>> = {
+const actionDescriptions: Readonly<Record<Action, (targetList: string) => string>> = {
   kill: (targetList) => `kills ${targetList} (SIGKILL)`,
   pause: (targetList) => `pauses ${targetList} (SIGSTOP)`,
   stop: (targetList) => `stops ${targetList}`,
@@ -40,7 +40,7 @@ export function recordCommand(tracer: Tracer, { action, targets, wholeNode, call
   tracer.recordStep({
     kind: isHealing ? 'command.mended' : 'command.given',
     subject: `command/${action}`,
-    text: `${phrases[action](targetList)}${requester === undefined ? '' : `, as ${requester} asks`}`,
+    text: `${actionDescriptions[action](targetList)}${requester === undefined ? '' : `, as ${requester} asks`}`,
     targets,
     ...(withPods ? { includesPods: true } : {}),
     causes: isFromChaosService || isHealing ? targets.map(causeOf) : [],

@@ -68,7 +68,7 @@ export interface Reconfiguration {
    * Stores an edited topology directly. If the edit clears an instance's phase, its remaining steps are
    * abandoned.
    */
-  rewrite(edit: (cluster: ClusterOptions) => ClusterOptions): Promise<void>;
+  editTopology(edit: (cluster: ClusterOptions) => ClusterOptions): Promise<void>;
   /** Starts an instance that an unfinished topology change keeps stopped. */
   startInstance(name: string): Promise<void>;
   /** Adds the unfinished changes to a status. */

@@ -82,18 +82,18 @@ function downAdvice(downComponents: readonly DownComponent[], componentNames: re
   );
   const isSingular = containers.length === 1;
   const problem = `the ${isSingular ? 'container' : 'containers'} ${containers.join(', ')} ${isSingular ? 'is' : 'are'} not running`;
-  const recreate = recreateCommand(containers, componentNames);
+  const recreateText = recreateCommand(containers, componentNames);
   // Docker binds a container to the ID of the machine whose network it shares. After that machine is
   // recreated, none of its components can start.
   const emptyMachines = unique(componentNames.flatMap((name) => machineNameOf(name) ?? [])).filter((machine) =>
     componentsOn(machine, componentNames).every((name) => containers.includes(name)),
   );
   if (emptyMachines.length > 0)
-    return `${problem}. If ${emptyMachines.join(' or ')} was recreated, its components must be recreated too. Run '${recreate}'`;
+    return `${problem}. If ${emptyMachines.join(' or ')} was recreated, its components must be recreated too. Run '${recreateText}'`;
   const startAdvice = `'docker compose start ${containers.join(' ')}' starts ${isSingular ? 'it' : 'them'}`;
   const exitedNames = downComponents.filter(({ silence }) => silence === 'ended').map(({ name }) => name);
   const logsAdvice = exitedNames.length === 0 ? '' : `, and 'docker compose logs ${exitedNames.join(' ')}' shows errors`;
-  return `${problem}: ${startAdvice}${logsAdvice}. If a container was removed or has lost its network, run '${recreate}'`;
+  return `${problem}: ${startAdvice}${logsAdvice}. If a container was removed or has lost its network, run '${recreateText}'`;
 }
 
 /** Returns the advice for a container that was reconnected to the network without its fixed IP address. */

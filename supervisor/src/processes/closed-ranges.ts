@@ -17,23 +17,23 @@ const searchPath = ['/usr/sbin', '/sbin', '/usr/bin', '/bin'];
  * Otherwise packets take the default route while nodes start or are down. Idempotent. Throws UsageError.
  */
 export async function blockRanges(world: World, cluster: ClusterOptions): Promise<void> {
-  for (const range of await rangesOf(world, cluster))
-    await runIp(world, cluster, ['route', 'replace', ...routeOf(cluster, range)]);
+  for (const range of await rangesToBlock(world, cluster))
+    await runIp(world, cluster, ['route', 'replace', ...unreachableRouteArgs(cluster, range)]);
   await blockForPods(world, cluster, hollowPodRanges(cluster));
 }
 
 /** Undoes `blockRanges`. Call it after all components and pods have exited. Idempotent. */
-export async function releaseRanges(world: World, cluster: ClusterOptions): Promise<void> {
-  for (const range of await rangesOf(world, cluster))
-    await runIp(world, cluster, ['route', 'flush', 'type', ...routeOf(cluster, range)]);
+export async function unblockRanges(world: World, cluster: ClusterOptions): Promise<void> {
+  for (const range of await rangesToBlock(world, cluster))
+    await runIp(world, cluster, ['route', 'flush', 'type', ...unreachableRouteArgs(cluster, range)]);
   await blockForPods(world, cluster, []);
 }
 
 /** With the process runtime, only the pods of joined nodes have addresses outside the loopback network. */
-async function rangesOf({ disk }: World, cluster: ClusterOptions): Promise<string[]> {
+async function rangesToBlock({ disk }: World, cluster: ClusterOptions): Promise<string[]> {
   if (cluster.runtime === 'namespace' || cluster.advertiseAddress === undefined) return routedRanges(cluster);
-  const programs = await Promise.all(searchPath.map((folder) => disk.exists(`${folder}/ip`)));
-  return programs.includes(true) ? [`10.${64 + subnetOf(cluster.port)}.128.0/17`] : [];
+  const hasIpByFolder = await Promise.all(searchPath.map((folder) => disk.exists(`${folder}/ip`)));
+  return hasIpByFolder.includes(true) ? [`10.${64 + subnetOf(cluster.port)}.128.0/17`] : [];
 }
 
 /**
@@ -42,18 +42,18 @@ async function rangesOf({ disk }: World, cluster: ClusterOptions): Promise<strin
  */
 async function blockForPods(world: World, cluster: ClusterOptions, ranges: readonly string[]): Promise<void> {
   if (cluster.runtime !== 'namespace' || cluster.hollowNodes === 0) return;
-  const rule = [
+  const ruleArgs = [
     'priority',
     String(1 + (cluster.port % rulePriorityMax)),
     'from',
     networkOf(cluster).podRange,
   ];
-  await runIp(world, cluster, ['rule', 'flush', ...rule]);
+  await runIp(world, cluster, ['rule', 'flush', ...ruleArgs]);
   for (const range of ranges)
-    await runIp(world, cluster, ['rule', 'add', ...rule, 'to', range, 'unreachable']);
+    await runIp(world, cluster, ['rule', 'add', ...ruleArgs, 'to', range, 'unreachable']);
 }
 
-const routeOf = ({ port }: ClusterOptions, range: string) => [
+const unreachableRouteArgs = ({ port }: ClusterOptions, range: string) => [
   'unreachable',
   range,
   'metric',
@@ -70,9 +70,9 @@ async function runIp(world: World, { runtime }: ClusterOptions, commandArgs: rea
     timeoutMs: 30_000,
     outputBytesMax: 4_096,
   });
-  const reason = new TextDecoder().decode(stderr).trim();
+  const errorOutput = new TextDecoder().decode(stderr).trim();
   // Ignore permission errors, because the process runtime must work without root. `join-command` shows
   // non-root users which route to set.
-  if (runtime !== 'namespace' && /not permitted|denied/i.test(reason)) return;
-  if (exitCode !== 0) throw new UsageError(`'ip ${args.join(' ')}' failed: ${reason}`);
+  if (runtime !== 'namespace' && /not permitted|denied/i.test(errorOutput)) return;
+  if (exitCode !== 0) throw new UsageError(`'ip ${args.join(' ')}' failed: ${errorOutput}`);
 }

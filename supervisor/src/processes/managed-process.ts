@@ -42,7 +42,7 @@ export class ManagedProcess {
   readonly #host: ProcessHost;
   #child: ChildProcess | undefined;
   #startedAtMs = 0;
-  #paused = false;
+  #isPaused = false;
   #stayDown = true;
   #restartTimer: Timer | undefined;
   #errorFileTimer: Timer | undefined;
@@ -58,7 +58,7 @@ export class ManagedProcess {
   }
 
   get state(): ProcessState {
-    if (this.#child !== undefined) return this.#paused ? 'paused' : 'running';
+    if (this.#child !== undefined) return this.#isPaused ? 'paused' : 'running';
     return this.#stayDown ? 'stopped' : 'restarting';
   }
 
@@ -81,12 +81,12 @@ export class ManagedProcess {
   }
 
   pause(): void {
-    this.#paused = this.#signal('SIGSTOP');
+    this.#isPaused = this.#signal('SIGSTOP');
   }
 
   resume(): void {
     this.#signal('SIGCONT');
-    this.#paused = false;
+    this.#isPaused = false;
   }
 
   /**
@@ -98,7 +98,7 @@ export class ManagedProcess {
     await this.#starting;
     const child = this.#child;
     if (child === undefined) return;
-    if (this.#paused) this.resume();
+    if (this.#isPaused) this.resume();
     child.kill('SIGTERM');
     const killTimer = this.#host.world.timers.setTimeout(() => child.kill('SIGKILL'), graceMs);
     await child.exited;
@@ -155,7 +155,7 @@ export class ManagedProcess {
       },
     });
     this.#child = child;
-    this.#paused = false;
+    this.#isPaused = false;
     this.#startedAtMs = world.clock.monotonicMs();
     this.#errorFileTimer = world.timers.setInterval(() => void this.#limitErrorFileSize(), errorFileCheckIntervalMs);
     this.#host.log.info({ name: this.spec.name, pid: child.pid }, 'component started');
@@ -169,11 +169,11 @@ export class ManagedProcess {
     recordExit(tracer, name, exitReason);
     this.#child = undefined;
     this.readyRole = undefined;
-    this.#paused = false;
+    this.#isPaused = false;
     this.#errorFileTimer?.cancel();
     // A manual restart calls start() while the output is being read, which resets `#stayDown`.
     const wasStopped = this.#stayDown;
-    const errorOutput = await this.#readError();
+    const errorOutput = await this.#readErrorOutput();
     if (errorOutput !== undefined) this.lastError = errorOutput;
     if (this.spec.kind === 'etcd-raft') recordDataLoss(tracer, name, errorOutput);
     this.#host.onChange?.();
@@ -211,7 +211,7 @@ export class ManagedProcess {
   }
 
   /** Returns the last lines of stdout or stderr. A healthy component prints nothing there. */
-  async #readError(): Promise<string | undefined> {
+  async #readErrorOutput(): Promise<string | undefined> {
     try {
       const bytes = await this.#host.world.disk.readFile(this.#errorPath);
       const text = new TextDecoder().decode(bytes.subarray(-errorBytesMax)).trim();

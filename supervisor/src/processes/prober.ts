@@ -30,16 +30,16 @@ export function createProber(
   return {
     queryStatus: async (component) => {
       const { spec } = component;
-      const reported =
+      const baseStatus =
         component.state === 'running'
           ? await queryComponentStatus(context.world, spec, getClient(spec))
           : statusFrom(spec, undefined);
       // An expired certificate would explain why the component does not respond.
       const expiredAt =
-        reported.state === 'unresponsive'
+        baseStatus.state === 'unresponsive'
           ? await certificateExpiredAt(context.world, cluster, spec.name)
           : null;
-      return { ...withProcessState(component, reported), certificateExpired: expiredAt };
+      return { ...withProcessState(component, baseStatus), certificateExpired: expiredAt };
     },
     disconnect: (name) => {
       void clients.get(name)?.close();
@@ -52,18 +52,18 @@ export function createProber(
 }
 
 /** Builds a component's status from its readiness notification, without querying the component. */
-export function reportedStatus(component: ManagedProcess): ComponentStatus {
+export function statusFromNotification(component: ManagedProcess): ComponentStatus {
   return withProcessState(
     component,
     statusFrom(component.spec, { role: component.readyRole, ready: component.readyRole !== undefined }),
   );
 }
 
-function withProcessState(component: ManagedProcess, reported: ComponentStatus): ComponentStatus {
+function withProcessState(component: ManagedProcess, baseStatus: ComponentStatus): ComponentStatus {
   return {
-    ...reported,
+    ...baseStatus,
     pid: component.pid ?? null,
-    state: component.state === 'running' ? reported.state : component.state,
+    state: component.state === 'running' ? baseStatus.state : component.state,
     restarts: component.restarts,
     lastError: component.lastError ?? null,
   };

@@ -14,7 +14,7 @@ export const stopGraceMs = 4_000;
 export class Processes implements InstanceDriver {
   readonly #host: ProcessHost;
   readonly #prober: Prober;
-  readonly #reconfigured: (cluster: ClusterOptions) => void;
+  readonly #onReconfigured: (cluster: ClusterOptions) => void;
   #cluster: ClusterOptions;
   #processesByName = new Map<string, ManagedProcess>();
 
@@ -23,12 +23,12 @@ export class Processes implements InstanceDriver {
     dependencies: {
       cluster: ClusterOptions;
       prober: Prober;
-      reconfigured: (cluster: ClusterOptions) => void;
+      onReconfigured: (cluster: ClusterOptions) => void;
     },
   ) {
     this.#host = host;
     this.#prober = dependencies.prober;
-    this.#reconfigured = dependencies.reconfigured;
+    this.#onReconfigured = dependencies.onReconfigured;
     this.#cluster = dependencies.cluster;
     this.#syncSpecs(components(dependencies.cluster));
   }
@@ -72,7 +72,7 @@ export class Processes implements InstanceDriver {
       await component.stop(stopGraceMs);
       this.#prober.disconnect(component.spec.name);
     }
-    this.#reconfigured(cluster);
+    this.#onReconfigured(cluster);
   }
 
   async isReady(name: string): Promise<boolean> {

@@ -18,12 +18,12 @@ export interface Progress {
 
 export function createProgress(
   timers: Timers,
-  reported: () => readonly ComponentStatus[],
+  getReportedStatuses: () => readonly ComponentStatus[],
   status: () => Promise<ClusterStatus>,
   api: string,
 ): Progress {
   const waiters = new Set<() => void>();
-  const readyCount = () => reported().filter(({ ready }) => ready).length;
+  const countReady = () => getReportedStatuses().filter(({ ready }) => ready).length;
   const waitForChange = () =>
     new Promise<void>((resolve) => {
       const wake = () => {
@@ -39,8 +39,8 @@ export function createProgress(
       for (const wake of [...waiters]) wake();
     },
     nextStatus: async (ready) => {
-      if (readyCount() === ready) await waitForChange();
-      const components = reported();
+      if (countReady() === ready) await waitForChange();
+      const components = getReportedStatuses();
       return components.every((component) => component.ready) ? status() : { ready: false, api, components };
     },
   };

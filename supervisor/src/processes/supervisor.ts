@@ -8,9 +8,9 @@ import { apiUrl } from '../cluster/topology.js';
 import type { ClusterStatus, ControlAction } from '../control/contract.js';
 import { startReconfigurer } from '../reconfigure/reconfigurer.js';
 import { supervisorService } from '../service/service.js';
-import { blockRanges, releaseRanges } from './closed-ranges.js';
+import { blockRanges, unblockRanges } from './closed-ranges.js';
 import type { ManagedProcess, ProcessHost } from './managed-process.js';
-import { createProber, type Prober, reportedStatus } from './prober.js';
+import { createProber, type Prober, statusFromNotification } from './prober.js';
 import { Processes, stopGraceMs } from './processes.js';
 import { createProgress } from './progress.js';
 
@@ -28,7 +28,7 @@ export interface SupervisorOptions {
   /** The cluster's PID namespace, if it differs from the host's. */
   readonly pidNamespace?: string;
   /** Called when components have been added or removed. */
-  readonly reconfigured?: (cluster: ClusterOptions) => void;
+  readonly onReconfigured?: (cluster: ClusterOptions) => void;
 }
 
 /**
@@ -58,16 +58,16 @@ export interface Supervisor extends RunningCluster {
  * dependencies.
  */
 export async function startSupervisor(options: SupervisorOptions): Promise<Supervisor> {
-  const { cluster, context, tls, reconfigured = () => undefined } = options;
+  const { cluster, context, tls, onReconfigured = () => undefined } = options;
   // A cluster in its own network namespace gets the routes that block the pod and Service ranges when the
   // namespace is created (assets/init.sh).
   const usesHostNetwork = options.pidNamespace === undefined;
   if (usesHostNetwork) await blockRanges(context.world, cluster);
-  const reported = () => processes.all.map(reportedStatus);
-  const progress = createProgress(context.world.timers, reported, () => status(), apiUrl(cluster));
+  const getReportedStatuses = () => processes.all.map(statusFromNotification);
+  const progress = createProgress(context.world.timers, getReportedStatuses, () => status(), apiUrl(cluster));
   const host = { ...options.host, tracer: context.telemetry.tracer, onChange: progress.notifyChanged };
   const prober = createProber(context, { tls, cluster });
-  const processes: Processes = new Processes(host, { cluster, prober, reconfigured });
+  const processes: Processes = new Processes(host, { cluster, prober, onReconfigured });
   let stopped: Promise<void> | undefined;
   let resolveDone: () => void = () => {};
   const done = new Promise<void>((resolve) => {
@@ -89,7 +89,7 @@ export async function startSupervisor(options: SupervisorOptions): Promise<Super
     await Promise.all(processes.all.map((component) => processes.killPodsOf(component)));
     prober.close();
     await server.close(0);
-    if (usesHostNetwork) await releaseRanges(context.world, cluster);
+    if (usesHostNetwork) await unblockRanges(context.world, cluster);
   };
   const reconfigurer = startReconfigurer({ context, tls, cluster, driver: processes });
   const service = supervisorService(context, {

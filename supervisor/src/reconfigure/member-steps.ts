@@ -6,7 +6,7 @@ import { connectMembers, type MemberAddress, type StoreMember, type StoreMembers
 import type { Step, StepDependencies } from './step.js';
 
 /** Returns the reason why a member must not leave now, or undefined if the others keep a quorum. */
-export function quorumProblem(members: readonly StoreMember[], name: string): string | undefined {
+export function findQuorumProblem(members: readonly StoreMember[], name: string): string | undefined {
   if (members.find((member) => member.name === name)?.isLearner !== false) return undefined;
   const otherVoters = members.filter((member) => !member.isLearner && member.name !== name);
   const downNames = otherVoters.filter(({ isHealthy }) => !isHealthy).map((member) => member.name);
@@ -40,9 +40,9 @@ async function withStore<T>(dependencies: StepDependencies, use: (store: Store) 
 }
 
 /** Returns the reason why a member cannot join or leave now, or undefined. */
-export async function refuseMemberChange(dependencies: StepDependencies): Promise<string | undefined> {
+export async function findMemberChangeProblem(dependencies: StepDependencies): Promise<string | undefined> {
   try {
-    return await withStore(dependencies, async ({ members }) => quorumProblem(members, dependencies.name));
+    return await withStore(dependencies, async ({ members }) => findQuorumProblem(members, dependencies.name));
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     return (
@@ -63,7 +63,7 @@ export function addLearnerStep(dependencies: StepDependencies): Step {
   };
 }
 
-export function promote(dependencies: StepDependencies): Step {
+export function promoteStep(dependencies: StepDependencies): Step {
   return {
     text: `promote ${dependencies.name} to a voter, once it has caught up`,
     run: () =>
@@ -86,7 +86,7 @@ export function removeMemberStep(dependencies: StepDependencies): Step {
     text: `remove ${dependencies.name} from the etcd cluster`,
     run: () =>
       withStore(dependencies, async ({ client, members, self }) => {
-        const problem = quorumProblem(members, dependencies.name);
+        const problem = findQuorumProblem(members, dependencies.name);
         if (self === undefined || problem !== undefined) return problem;
         const successor = members.find((member) => member !== self && member.isHealthy && !member.isLearner);
         if (self.isLeader && successor !== undefined) {

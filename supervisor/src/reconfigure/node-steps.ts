@@ -34,7 +34,7 @@ function withApi<T>(dependencies: StepDependencies, use: (client: Client) => Pro
   return withApiClient(dependencies.context, { cluster: dependencies.cluster(), tls: dependencies.tls }, use);
 }
 
-async function podsOn(client: Client, nodeName: string): Promise<Pod[]> {
+async function listPodsOnNode(client: Client, nodeName: string): Promise<Pod[]> {
   return (await client.for<Pod>(podKind).list({ fieldSelector: `spec.nodeName=${nodeName}` })).items;
 }
 
@@ -57,10 +57,10 @@ function isPinnedToNode({ spec }: PersistentVolume, nodeName: string): boolean {
 }
 
 /** Returns what would be lost with the node, as a reason to refuse its removal. */
-export function refuseNodeRemoval(dependencies: StepDependencies): Promise<string | undefined> {
+export function findNodeRemovalProblem(dependencies: StepDependencies): Promise<string | undefined> {
   const { name } = dependencies;
   return withApi(dependencies, async (client) => {
-    const unmanaged = (await podsOn(client, name)).filter(
+    const unmanaged = (await listPodsOnNode(client, name)).filter(
       (pod) => !isFinished(pod) && controllerKindOf(pod) === undefined,
     );
     const claimNames = (await volumesOn(client, name))
@@ -106,7 +106,7 @@ export function drainStep(dependencies: StepDependencies): Step {
     if (dependencies.isForced()) giveUpAtMs = Math.min(giveUpAtMs, clock.monotonicMs() + forcedDrainTimeoutMs);
     const cordonPatch = { spec: { unschedulable: true } };
     await client.for<Node>(nodeKind).patch({ name }, 'merge', cordonPatch).catch(ignoreNotFound);
-    const pods = (await podsOn(client, name)).filter((pod) => !staysOnNode(pod));
+    const pods = (await listPodsOnNode(client, name)).filter((pod) => !staysOnNode(pod));
     const removePod = async (pod: Pod) =>
       dependencies.isForced()
         ? void (await client.for(podKind).delete(pod.metadata).catch(ignoreNotFound))
@@ -144,7 +144,7 @@ export function deleteNodeStep(dependencies: StepDependencies): Step {
   const { name } = dependencies;
   const deleteNodeAndPods = async (client: Client) => {
     await client.for(nodeKind).delete({ name }).catch(ignoreNotFound);
-    for (const { metadata } of await podsOn(client, name)) {
+    for (const { metadata } of await listPodsOnNode(client, name)) {
       const options = { gracePeriodSeconds: 0, preconditions: { uid: metadata.uid } };
       await client.for(podKind).delete(metadata, options).catch(ignoreNotFound);
     }

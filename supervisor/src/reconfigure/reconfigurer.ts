@@ -27,7 +27,7 @@ export class Reconfigurer implements Reconfiguration {
    * The progress of each instance's latest change since the supervisor started. The map is bounded by the 80
    * possible instance names.
    */
-  readonly #progress = new Map<string, ChangeProgress>();
+  readonly #progressByName = new Map<string, ChangeProgress>();
   readonly #working = new Set<string>();
   readonly #forcedRemovals = new Map<string, { readonly deletesVolumes: boolean }>();
   readonly #serializeWrite = createSerialQueue();
@@ -48,8 +48,8 @@ export class Reconfigurer implements Reconfiguration {
   async accept(change: Change): Promise<readonly string[]> {
     try {
       const [name = ''] = beginChange(this.#cluster, change).names;
-      const { refuseChange } = await import('./steps.js');
-      const refusal = await refuseChange(this.#dependenciesOf(name), change);
+      const { findChangeProblem } = await import('./steps.js');
+      const refusal = await findChangeProblem(this.#dependenciesOf(name), change);
       if (refusal !== undefined) throw new Error(refusal);
       return await this.#serializeWrite(async () => {
         const { cluster, names } = beginChange(this.#cluster, change);
@@ -66,7 +66,7 @@ export class Reconfigurer implements Reconfiguration {
     }
   }
 
-  rewrite(edit: (cluster: ClusterOptions) => ClusterOptions): Promise<void> {
+  editTopology(edit: (cluster: ClusterOptions) => ClusterOptions): Promise<void> {
     return this.#serializeWrite(() => this.#saveTopology(edit(this.#cluster)));
   }
 
@@ -75,7 +75,7 @@ export class Reconfigurer implements Reconfiguration {
   }
 
   progress(name: string): ChangeProgress {
-    const lastProgress = this.#progress.get(name);
+    const lastProgress = this.#progressByName.get(name);
     const done = this.#phaseOf(name) === undefined;
     // If the recorded progress is done but the instance has a phase, the record belongs to an earlier change.
     return lastProgress === undefined || (lastProgress.done && !done) ? { name, steps: [], done } : lastProgress;
@@ -127,7 +127,7 @@ export class Reconfigurer implements Reconfiguration {
     const isEtcdMember = parseInstanceName(name)?.description.kind === 'etcd-raft';
     const startedSteps: string[] = [];
     const reportProgress = (waitsFor?: string) =>
-      this.#progress.set(name, { name, steps: startedSteps, done: false, ...(waitsFor && { waitsFor }) });
+      this.#progressByName.set(name, { name, steps: startedSteps, done: false, ...(waitsFor && { waitsFor }) });
     reportProgress();
     const { stepsOf } = await import('./steps.js');
     // The phase changes when a replaced member joins, and when an instance is removed while it joins.
@@ -150,7 +150,7 @@ export class Reconfigurer implements Reconfiguration {
         });
       await this.#retryUntilDone(finishPhase, isPhaseCurrent, reportProgress);
     }
-    this.#progress.set(name, { name, steps: startedSteps, done: !this.#isStopped });
+    this.#progressByName.set(name, { name, steps: startedSteps, done: !this.#isStopped });
     this.#working.delete(name);
     this.#forcedRemovals.delete(name);
   }

@@ -2,8 +2,8 @@ import { type InstanceSettings, parseInstanceName, instanceNamesOnNode } from '@
 import { components } from '../cluster/topology.js';
 import { recordCommand } from '../control/command-steps.js';
 import type { Change } from '../control/reconfigure-contract.js';
-import { addLearnerStep, removeMemberStep, promote, refuseMemberChange } from './member-steps.js';
-import { deleteNodeStep, drainStep, eraseNodeStep, labelNodeStep, refuseNodeRemoval } from './node-steps.js';
+import { addLearnerStep, removeMemberStep, promoteStep, findMemberChangeProblem } from './member-steps.js';
+import { deleteNodeStep, drainStep, eraseNodeStep, labelNodeStep, findNodeRemovalProblem } from './node-steps.js';
 import type { Step, StepDependencies } from './step.js';
 
 /** Time for clients to reread their peers files before a member or an apiserver is stopped. */
@@ -12,15 +12,15 @@ const peerReloadMs = 500;
 const kindOf = (name: string) => parseInstanceName(name)?.description.kind;
 
 /** Returns the reason why the running cluster cannot accept a topology change now, or undefined. */
-export async function refuseChange(
+export async function findChangeProblem(
   dependencies: StepDependencies,
   change: Change,
 ): Promise<string | undefined> {
   const { name, driver } = dependencies;
   const kind = kindOf(name);
-  if (kind === 'etcd-raft') return refuseMemberChange(dependencies);
+  if (kind === 'etcd-raft') return findMemberChangeProblem(dependencies);
   if (change.action !== 'remove' || change.force) return undefined;
-  if (kind === 'kubelet') return refuseNodeRemoval(dependencies);
+  if (kind === 'kubelet') return findNodeRemovalProblem(dependencies);
   if (kind !== 'apiserver' || !(await driver.isReady(name))) return undefined;
   const otherApiservers = components(dependencies.cluster()).filter(
     (spec) => spec.kind === kind && spec.name !== name,
@@ -36,7 +36,7 @@ export function stepsOf(
 ): Step[] {
   const kind = kindOf(dependencies.name);
   if (phase === 'joining') {
-    if (kind === 'etcd-raft') return [addLearnerStep(dependencies), createStartStep(dependencies), promote(dependencies)];
+    if (kind === 'etcd-raft') return [addLearnerStep(dependencies), createStartStep(dependencies), promoteStep(dependencies)];
     return kind === 'kubelet' ? [createStartStep(dependencies), labelNodeStep(dependencies)] : [createStartStep(dependencies)];
   }
   const stopStep = stop(dependencies, phase === 'replacing' ? 'replace' : 'remove');

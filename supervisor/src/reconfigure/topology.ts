@@ -39,7 +39,7 @@ export function withNumbers<T extends TopologyOptions>(
     numbers: { ...cluster.numbers, [kind]: [...numbers].sort((a, b) => a - b) },
   };
   const names = new Set(instancesOf(topologyOf(nextCluster)).map(({ name }) => name));
-  return { ...nextCluster, own: recordIfAny(Object.entries(cluster.own ?? {}).filter(([name]) => names.has(name))) };
+  return { ...nextCluster, own: toRecordUnlessEmpty(Object.entries(cluster.own ?? {}).filter(([name]) => names.has(name))) };
 }
 
 /** Replaces the settings of an instance. */
@@ -49,7 +49,7 @@ export function withSettings<T extends TopologyOptions>(
   overrides: InstanceSettings,
 ): T {
   const settingsEntries = Object.entries({ ...cluster.own, [name]: overrides });
-  return { ...cluster, own: recordIfAny(settingsEntries.filter(([, settings]) => Object.keys(settings).length > 0)) };
+  return { ...cluster, own: toRecordUnlessEmpty(settingsEntries.filter(([, settings]) => Object.keys(settings).length > 0)) };
 }
 
 export function withPhase<T extends TopologyOptions>(
@@ -61,7 +61,7 @@ export function withPhase<T extends TopologyOptions>(
   return withSettings(cluster, name, phase === undefined ? settings : { ...settings, phase });
 }
 
-function recordIfAny<T>(entries: readonly [string, T][]): Record<string, T> | undefined {
+function toRecordUnlessEmpty<T>(entries: readonly [string, T][]): Record<string, T> | undefined {
   return entries.length === 0 ? undefined : Object.fromEntries(entries);
 }
 
@@ -76,7 +76,7 @@ export function withoutKinds<T extends TopologyOptions>(cluster: T, kinds: reado
 /** Undoes withoutKinds() for one kind. */
 export function withKind<T extends TopologyOptions>(cluster: T, kind: string): T {
   const otherKinds = Object.entries(cluster.numbers ?? {}).filter(([other]) => other !== kind);
-  return { ...cluster, numbers: recordIfAny(otherKinds) };
+  return { ...cluster, numbers: toRecordUnlessEmpty(otherKinds) };
 }
 
 /**
@@ -114,7 +114,7 @@ export interface StartedChange {
 /** Returns the topology at the beginning of a change. Throws UsageError if the topology does not allow it. */
 export function beginChange(cluster: ClusterOptions, change: Change): StartedChange {
   const kind = change.action === 'add' ? change.kind : kindOf(cluster, change.name);
-  const started = change.action === 'add' ? beginAddition(cluster, kind, change.own) : remove(cluster, kind, change);
+  const started = change.action === 'add' ? beginAddition(cluster, kind, change.own) : beginRemoval(cluster, kind, change);
   if (kind !== 'etcd-raft') return started;
   // Removals are always allowed, because an unfinished change may be blocked until a member is removed.
   const changingMember = instanceNames(cluster, kind).find((name) => cluster.own?.[name]?.phase !== undefined);
@@ -155,7 +155,7 @@ function addOmittedKind(cluster: ClusterOptions, kind: string): StartedChange {
   return { cluster: names.reduce((updatedCluster, name) => withPhase(updatedCluster, name, 'joining'), nextCluster), names };
 }
 
-function remove(
+function beginRemoval(
   cluster: ClusterOptions,
   kind: string,
   { action, name }: Change & { name: string },

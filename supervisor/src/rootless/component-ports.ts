@@ -20,7 +20,7 @@ export function componentAddresses(cluster: ClusterOptions): PublishedAddress[] 
 export class ComponentPorts {
   readonly #publish: (address: PublishedAddress) => void;
   /** For each requested port, a function that closes its socket. Undefined until the socket arrives. */
-  readonly #requested: Map<number, (() => void) | undefined>;
+  readonly #closersByPort: Map<number, (() => void) | undefined>;
 
   /**
    * Requests nothing for the initial components, because the host process publishes their addresses at
@@ -28,24 +28,24 @@ export class ComponentPorts {
    */
   constructor(cluster: ClusterOptions, publish: (address: PublishedAddress) => void) {
     this.#publish = publish;
-    this.#requested = new Map(componentAddresses(cluster).map(({ port }) => [port, undefined]));
+    this.#closersByPort = new Map(componentAddresses(cluster).map(({ port }) => [port, undefined]));
   }
 
   update(cluster: ClusterOptions): void {
     const desiredAddresses = componentAddresses(cluster);
-    for (const [port, closeSocket] of this.#requested) {
+    for (const [port, closeSocket] of this.#closersByPort) {
       if (desiredAddresses.some((address) => address.port === port)) continue;
       closeSocket?.();
-      this.#requested.delete(port);
+      this.#closersByPort.delete(port);
     }
-    for (const address of desiredAddresses.filter(({ port }) => !this.#requested.has(port))) {
-      this.#requested.set(address.port, undefined);
+    for (const address of desiredAddresses.filter(({ port }) => !this.#closersByPort.has(port))) {
+      this.#closersByPort.set(address.port, undefined);
       this.#publish(address);
     }
   }
 
-  published({ port }: PublishedAddress, closeSocket: () => void): void {
-    if (this.#requested.has(port)) this.#requested.set(port, closeSocket);
+  onPublished({ port }: PublishedAddress, closeSocket: () => void): void {
+    if (this.#closersByPort.has(port)) this.#closersByPort.set(port, closeSocket);
     else closeSocket();
   }
 }

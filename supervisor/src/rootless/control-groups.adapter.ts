@@ -43,7 +43,7 @@ interface CgroupOwner {
 }
 
 /** Returns the possible parents of a cluster's cgroup, for a process in the group `currentCgroup`. */
-function parentsFor(currentCgroup: string, isRoot: boolean): Set<string> {
+function candidateParents(currentCgroup: string, isRoot: boolean): Set<string> {
   return new Set(
     isRoot ? [''] : [currentCgroup, currentCgroup.slice(0, Math.max(0, currentCgroup.lastIndexOf('/')))],
   );
@@ -60,10 +60,10 @@ export async function assignCgroup(
   const currentCgroup = await readCgroup(pid);
   if (currentCgroup === undefined) return undefined;
   const name = nodeResourceNames(dataDirectory).cgroup;
-  for (const group of parentsFor(currentCgroup, isRoot)) {
+  for (const group of candidateParents(currentCgroup, isRoot)) {
     if (!cgroupExists(group)) continue;
     const clusterCgroup = `${group}/${name}`;
-    const remove = () => removeEverywhere(clusterCgroup);
+    const removeCgroup = () => removeFromAllHierarchies(clusterCgroup);
     try {
       for (const folder of cgroupFolders(clusterCgroup))
         await mkdir(`${folder}/${componentsGroup}`, { recursive: true });
@@ -71,10 +71,10 @@ export async function assignCgroup(
       // Fails if the group has other processes, for example the current process.
       if (isCgroupV2()) await enableControllers(`${mountPoint}${group}`);
       await prioritizeComponents(clusterCgroup);
-      return remove;
+      return removeCgroup;
     } catch {
       await moveProcess(pid, currentCgroup).catch(() => undefined); // The first move may have failed too.
-      await remove();
+      await removeCgroup();
     }
   }
   return undefined;
@@ -94,12 +94,12 @@ async function prioritizeComponents(clusterCgroup: string): Promise<void> {
 
 /** Removes the group that a killed cluster has left, if it was started from the group of this process. */
 export async function removeStaleCgroup({ dataDirectory, isRoot }: CgroupOwner): Promise<void> {
-  for (const group of parentsFor((await readCgroup('self')) ?? '', isRoot))
-    await removeEverywhere(`${group}/${nodeResourceNames(dataDirectory).cgroup}`);
+  for (const group of candidateParents((await readCgroup('self')) ?? '', isRoot))
+    await removeFromAllHierarchies(`${group}/${nodeResourceNames(dataDirectory).cgroup}`);
 }
 
 /** With cgroup v1, runc running as root creates cgroups in all hierarchies. */
-async function removeEverywhere(group: string): Promise<void> {
+async function removeFromAllHierarchies(group: string): Promise<void> {
   const hierarchies = isCgroupV2() ? ['.'] : await readdir(mountPoint).catch(() => []);
   for (const hierarchy of hierarchies) await removeGroup(`${mountPoint}/${hierarchy}${group}`);
 }

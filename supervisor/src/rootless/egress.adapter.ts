@@ -32,9 +32,9 @@ export interface EgressProxy {
  * - `GET /try-port/PROTOCOL/ADDRESS:PORT` responds with the reason why this user cannot listen at a loopback
  *   address of the machine (a PortProblem of the cloud-controller-manager), or with an empty body.
  *
- * Addresses in `ranges` belong to the cluster, so they are refused.
+ * Addresses in `clusterRanges` belong to the cluster, so they are refused.
  */
-export async function serveEgress(socketPath: string, ranges: readonly string[] = []): Promise<EgressProxy> {
+export async function serveEgress(socketPath: string, clusterRanges: readonly string[] = []): Promise<EgressProxy> {
   const server = createServer({
     maxHeaderSize: requestBytesMax,
     headersTimeout: requestTimeoutMs,
@@ -48,7 +48,7 @@ export async function serveEgress(socketPath: string, ranges: readonly string[] 
     socket.once('close', () => sockets.delete(socket));
   });
   server.on('request', (request, response) => void handleTryPort(request, response));
-  server.on('connect', (request, client: Socket, head) => handleConnect(request, client, head, ranges));
+  server.on('connect', (request, client: Socket, head) => handleConnect(request, client, head, clusterRanges));
   await rm(socketPath, { force: true });
   // The umask makes the socket private from the start, because listen() creates it synchronously.
   const previousUmask = process.umask(0o177);
@@ -94,17 +94,17 @@ async function handleTryPort({ method, url = '' }: IncomingMessage, response: Se
  * Whether the address is in the cluster's ranges. Port 53 is exempt, because the host's DNS server may be in
  * those ranges, as when kubelab runs in a pod.
  */
-function isInCluster({ host, port }: Address, ranges: readonly string[]): boolean {
+function isInCluster({ host, port }: Address, clusterRanges: readonly string[]): boolean {
   const ip = parseIp(host);
   if (ip === undefined || port === dnsPort) return false;
-  return ranges.map(parseCidr).some((range) => range !== undefined && containsIp(range, ip));
+  return clusterRanges.map(parseCidr).some((range) => range !== undefined && containsIp(range, ip));
 }
 
 function handleConnect(
   request: IncomingMessage,
   client: Socket,
   head: Buffer,
-  ranges: readonly string[],
+  clusterRanges: readonly string[],
 ): void {
   client.on('error', () => client.destroy());
   const target = parseAuthority(request.url ?? '');
@@ -113,7 +113,7 @@ function handleConnect(
     return;
   }
   if (head.length > 0) client.unshift(head);
-  if (isInCluster(target, ranges)) client.end(errorResponse('502 EHOSTUNREACH'));
+  if (isInCluster(target, clusterRanges)) client.end(errorResponse('502 EHOSTUNREACH'));
   else if (request.headers['kubelab-protocol'] === 'UDP') openUdpTunnel(client, target);
   else openTcpTunnel(client, target);
 }

@@ -74,7 +74,7 @@ function buildCommandLine({ idMappings, command, cluster, launcher = [] }: Names
 }
 
 /** Deletes a folder with files that belong to users of the cluster's containers. */
-export async function removeInside(directory: string): Promise<void> {
+export async function removeInUserNamespace(directory: string): Promise<void> {
   const child = await spawnInNamespaces({
     idMappings: await findIdMappings(),
     command: ['rm', '-rf', '--', directory],

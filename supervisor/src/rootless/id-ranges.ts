@@ -15,7 +15,7 @@ export interface User {
 }
 
 /** A line of subuid(5): `NAME-OR-ID:START:COUNT`. */
-const rangeLine = /^([^:#]+):(\d+):(\d+)\s*$/;
+const rangeLinePattern = /^([^:#]+):(\d+):(\d+)\s*$/;
 /** useradd(8)'s defaults: the first subordinate id, and the number of ids per user. */
 const firstSubordinateId = 100_000;
 const idsPerUser = 65_536;
@@ -27,7 +27,7 @@ const idsPerUser = 65_536;
 export function findFreeRange(...fileTexts: readonly string[]): string {
   const rangeEnds = fileTexts
     .flatMap((fileText) => fileText.split('\n'))
-    .map((line) => rangeLine.exec(line) ?? [])
+    .map((line) => rangeLinePattern.exec(line) ?? [])
     .map(([, , start = '0', count = '0']) => Number(start) + Number(count));
   const start = Math.max(firstSubordinateId, ...rangeEnds);
   return `${start}-${start + idsPerUser - 1}`;
@@ -41,7 +41,7 @@ export function subordinateMappings(subordinate: string, user: User): IdMapping[
   const mappings: IdMapping[] = [{ inside: 0, outside: user.id, count: 1 }];
   let nextInsideId = 1;
   for (const line of subordinate.split('\n')) {
-    const [, owner = '', start = '', countText = ''] = rangeLine.exec(line) ?? [];
+    const [, owner = '', start = '', countText = ''] = rangeLinePattern.exec(line) ?? [];
     const count = Number(countText);
     if ((owner !== user.name && owner !== String(user.id)) || count === 0) continue;
     mappings.push({ inside: nextInsideId, outside: Number(start), count });

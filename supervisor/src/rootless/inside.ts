@@ -19,7 +19,7 @@ import { ServicePublisher } from './publisher.js';
  * Runs the supervisor of a rootless cluster inside the cluster's Linux namespaces (contract.ts). `kubelab up`
  * starts this process and tells it when to exit.
  */
-export async function runInside(host: SupervisorHost, dataDirectory: string): Promise<void> {
+export async function runInnerSupervisor(host: SupervisorHost, dataDirectory: string): Promise<void> {
   const channel = channelToParent();
   if (channel === undefined)
     throw new UsageError("this command is internal; only 'kubelab up --runtime namespace' starts it", 2);
@@ -44,7 +44,7 @@ export async function runInside(host: SupervisorHost, dataDirectory: string): Pr
     tls,
     context,
     pidNamespace: await readPidNamespace(),
-    reconfigured: (nextCluster) => {
+    onReconfigured: (nextCluster) => {
       componentPorts.update(nextCluster);
       apiserverAddresses.set(addressesOf(nextCluster, 'apiserver'));
     },
@@ -67,7 +67,7 @@ export async function runInside(host: SupervisorHost, dataDirectory: string): Pr
         if (socket === undefined) return;
         const closeSocket = serveOutside(world, socket, message.address);
         // An address without a Service belongs to a component.
-        (message.address.service === '' ? componentPorts : publisher).published(message.address, closeSocket);
+        (message.address.service === '' ? componentPorts : publisher).onPublished(message.address, closeSocket);
         return;
       }
       case 'refused':

@@ -7,11 +7,11 @@ import { resetSocket } from '@kubelab/world';
  * connections.
  */
 export function join(client: Socket, server: Socket): void {
-  const pairs = [
+  const directions = [
     [client, server],
     [server, client],
   ] as const;
-  for (const [source, to] of pairs) {
+  for (const [source, to] of directions) {
     source.setNoDelay(true);
     source.on('error', () => resetSocket(to));
     source.on('close', () => {

@@ -6,7 +6,7 @@ export function readPidNamespace(): Promise<string> {
 }
 
 /** Maps the pid of each process in a pid namespace to its pid on this machine. */
-export async function pidsOutside(namespace: string): Promise<ReadonlyMap<number, number>> {
+export async function hostPidsOf(namespace: string): Promise<ReadonlyMap<number, number>> {
   const hostPids = new Map<number, number>();
   const addIfInNamespace = async (pid: string) => {
     try {

@@ -30,10 +30,10 @@ export class ServicePublisher {
   readonly #services: Informer<Service>;
   readonly #desiredAddresses = new Map<string, PublishedAddress>();
   /** For each requested address, a function that closes its socket. Undefined until the socket arrives. */
-  readonly #requested = new Map<string, (() => void) | undefined>();
+  readonly #closersByAddress = new Map<string, (() => void) | undefined>();
   /** For each wanted address, the error code that an event has reported. */
-  readonly #reported = new Map<string, string>();
-  #retry: Timer | undefined;
+  readonly #reportedErrors = new Map<string, string>();
+  #retryTimer: Timer | undefined;
 
   constructor(options: PublisherOptions) {
     this.#options = options;
@@ -44,43 +44,43 @@ export class ServicePublisher {
     this.#services.start();
   }
 
-  published(address: PublishedAddress, closeSocket: () => void): void {
+  onPublished(address: PublishedAddress, closeSocket: () => void): void {
     const key = addressKey(address);
-    if (this.#desiredAddresses.has(key)) this.#requested.set(key, closeSocket);
+    if (this.#desiredAddresses.has(key)) this.#closersByAddress.set(key, closeSocket);
     else {
       closeSocket();
-      this.#requested.delete(key);
+      this.#closersByAddress.delete(key);
     }
   }
 
   onRefused(address: PublishedAddress, code: string): void {
     const key = addressKey(address);
-    this.#requested.delete(key);
+    this.#closersByAddress.delete(key);
     this.#reportFailure(address, code);
-    this.#retry ??= this.#options.world.timers.setTimeout(() => {
-      this.#retry = undefined;
+    this.#retryTimer ??= this.#options.world.timers.setTimeout(() => {
+      this.#retryTimer = undefined;
       this.#update();
     }, retryMs);
   }
 
   stop(): void {
     this.#services.stop();
-    this.#retry?.cancel();
+    this.#retryTimer?.cancel();
   }
 
   #update(): void {
     const addresses = this.#services.list().flatMap(publishedAddresses);
     this.#desiredAddresses.clear();
     for (const address of addresses) this.#desiredAddresses.set(addressKey(address), address);
-    for (const key of this.#reported.keys()) if (!this.#desiredAddresses.has(key)) this.#reported.delete(key);
-    for (const [key, closeSocket] of this.#requested) {
+    for (const key of this.#reportedErrors.keys()) if (!this.#desiredAddresses.has(key)) this.#reportedErrors.delete(key);
+    for (const [key, closeSocket] of this.#closersByAddress) {
       if (this.#desiredAddresses.has(key) || closeSocket === undefined) continue;
       closeSocket();
-      this.#requested.delete(key);
+      this.#closersByAddress.delete(key);
     }
     for (const [key, address] of this.#desiredAddresses) {
-      if (this.#requested.has(key)) continue;
-      this.#requested.set(key, undefined);
+      if (this.#closersByAddress.has(key)) continue;
+      this.#closersByAddress.set(key, undefined);
       this.#options.publish(address);
     }
   }
@@ -88,15 +88,15 @@ export class ServicePublisher {
   #reportFailure(address: PublishedAddress, code: string): void {
     const key = addressKey(address);
     const service = this.#services.list().find((candidate) => objectKey(candidate) === address.service);
-    if (service === undefined || this.#reported.get(key) === code) return;
-    this.#reported.set(key, code);
-    const message = `this machine cannot listen on ${key}: ${reasonOf(address, code)}`;
+    if (service === undefined || this.#reportedErrors.get(key) === code) return;
+    this.#reportedErrors.set(key, code);
+    const message = `this machine cannot listen on ${key}: ${describeListenError(address, code)}`;
     this.#options.log.warn({ service: address.service, code }, message);
     this.#options.events.record(service, { type: 'Warning', reason: 'AddressNotPublished', message });
   }
 }
 
-function reasonOf({ port }: PublishedAddress, code: string): string {
+function describeListenError({ port }: PublishedAddress, code: string): string {
   if (code === 'EADDRINUSE') return 'another program is using this port; retrying until it is free';
   if (code === 'EACCES' || code === 'EPERM')
     return `ports below 1024 are reserved for root. To allow them: ${lowPortsCommand(port)}`;

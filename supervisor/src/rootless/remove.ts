@@ -2,7 +2,7 @@ import { DiskError } from '@kubelab/world';
 import type { Placement } from '../cluster/placement.js';
 import type { SupervisorHost } from '../control/host.js';
 import { systemPath } from './contract.js';
-import { removeInside } from './enter.adapter.js';
+import { removeInUserNamespace } from './enter.adapter.js';
 
 const removeTimeoutMs = 600_000;
 
@@ -39,7 +39,7 @@ export async function removeContainerFiles(
     await world.disk.remove(directory);
   } catch (error) {
     if (!(error instanceof DiskError) || (uid === 0 && placement !== 'user-namespace')) throw error;
-    await removeInside(directory);
+    await removeInUserNamespace(directory);
     await world.disk.remove(directory);
   }
 }

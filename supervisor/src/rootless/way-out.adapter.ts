@@ -13,7 +13,7 @@ const outputBytesMax = 2_000;
  * name the interface as init.sh does. Neither gives the cluster access to this machine's loopback addresses,
  * where the user's other programs listen.
  */
-const programs: Readonly<Record<string, (pid: string, placement: Placement) => string[]>> = {
+const commandBuilders: Readonly<Record<string, (pid: string, placement: Placement) => string[]>> = {
   slirp4netns: (pid) => [
     'slirp4netns',
     '--configure',
@@ -24,16 +24,16 @@ const programs: Readonly<Record<string, (pid: string, placement: Placement) => s
     'tap0',
   ],
   pasta: (pid, placement) => {
-    const pasta = [
+    const pastaCommand = [
       ...'pasta --foreground --quiet --config-net --ns-ifname tap0 --no-map-gw'.split(' '),
       ...'--address 10.0.2.100 --netmask 24 --gateway 10.0.2.2 -t none -u none -T none -U none'.split(' '),
       // Otherwise root's pasta becomes the user nobody, who may not enter the namespaces.
       ...(process.getuid?.() === 0 ? ['--runas', '0'] : []),
     ];
-    if (placement === 'user-namespace') return [...pasta, pid];
+    if (placement === 'user-namespace') return [...pastaCommand, pid];
     const withFile = ['unshare', '--mount', '/bin/sh', assetPath('with-network-file.sh'), pid];
     // AppArmor does not let pasta watch the file's directory. way-out.sh stops pasta instead.
-    return [...withFile, ...pasta, '--netns-only', '--no-netns-quit', '--netns', '/tmp/net'];
+    return [...withFile, ...pastaCommand, '--netns-only', '--no-netns-quit', '--netns', '/tmp/net'];
   },
 };
 
@@ -42,13 +42,13 @@ const programs: Readonly<Record<string, (pid: string, placement: Placement) => s
  * undefined, or the reason if that is not possible. The reason is '' if no such program is installed.
  */
 export async function startOutboundNetwork(pid: number, placement: Placement): Promise<string | undefined> {
-  const reasons: string[] = [];
-  for (const [name, buildCommand] of Object.entries(programs)) {
+  const failureReasons: string[] = [];
+  for (const [name, buildCommand] of Object.entries(commandBuilders)) {
     const failure = await startProgram(buildCommand(String(pid), placement));
     if (failure === undefined) return undefined;
-    if (!/not found/.test(failure)) reasons.push(`${name}: ${failure}`);
+    if (!/not found/.test(failure)) failureReasons.push(`${name}: ${failure}`);
   }
-  return reasons.join('; ');
+  return failureReasons.join('; ');
 }
 
 /** Resolves to undefined once the program is ready, or to the reason why it failed. */

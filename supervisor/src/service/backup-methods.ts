@@ -41,7 +41,7 @@ function requireAdministrator({ organizations, commonName }: Parameters<UnaryHan
     );
 }
 
-export function restoreMethods(tracer: Tracer, cluster: SupervisedCluster): Record<string, UnaryHandler> {
+export function createRestoreHandlers(tracer: Tracer, cluster: SupervisedCluster): Record<string, UnaryHandler> {
   return {
     [restoreVersionMethod]: async ({ head }, { peer }) => {
       requireAdministrator(peer);
@@ -54,8 +54,8 @@ export function restoreMethods(tracer: Tracer, cluster: SupervisedCluster): Reco
     },
     [restoreMethod]: async ({ head }, { peer }) => {
       requireAdministrator(peer);
-      const { id, text, action: requested, names, wholeNode, settles } = propertiesOf(head);
-      const action = restoreActions.find((candidate) => candidate === requested);
+      const { id, text, action: requestedAction, names, wholeNode, settles } = propertiesOf(head);
+      const action = restoreActions.find((candidate) => candidate === requestedAction);
       if (action === undefined || typeof id !== 'string' || typeof text !== 'string' || !Array.isArray(names))
         throw new WireError(
           'invalidArgument',
@@ -72,7 +72,7 @@ export function restoreMethods(tracer: Tracer, cluster: SupervisedCluster): Reco
         group: `restore/${id}`,
         causes: isHealing ? [{ kind: 'command.given', subject, withinMs: 600_000 }] : [],
       });
-      if (settles === true) await cluster.reconfigurer?.rewrite(withSettledMembers);
+      if (settles === true) await cluster.reconfigurer?.editTopology(withSettledMembers);
       const applyAction = (name: string) =>
         action === 'admit'
           ? cluster.reconfigurer?.startInstance(name)

@@ -5,5 +5,5 @@ export {
   withSettledMembers,
 } from './backup-methods.js';
 export { createLockHandler, lockMethod } from './command-lock.js';
-export { reconfigureMethods } from './reconfigure-methods.js';
+export { createReconfigureHandlers } from './reconfigure-methods.js';
 export { createControlHandler } from './service.js';

@@ -7,7 +7,7 @@ import type { Change } from '../control/reconfigure-contract.js';
 import { findScalableKind, optionalKinds } from '../reconfigure/kinds.js';
 
 /** Returns the supervisor's RPC handlers that add, remove and replace components (see supervisorMethods). */
-export function reconfigureMethods(reconfigurer: Reconfiguration): NonNullable<WireService['unary']> {
+export function createReconfigureHandlers(reconfigurer: Reconfiguration): NonNullable<WireService['unary']> {
   return {
     [supervisorMethods.reshape]: async ({ head }, { peer }) => {
       // A change deletes data and can start any program, so only administrators may request one.

@@ -13,9 +13,9 @@ import {
   supervisorMethods,
 } from '../control/contract.js';
 import { resolveTargets } from '../control/targets.js';
-import { restoreMethods } from './backup-methods.js';
+import { createRestoreHandlers } from './backup-methods.js';
 import { createLockHandler, lockMethod } from './command-lock.js';
-import { reconfigureMethods } from './reconfigure-methods.js';
+import { createReconfigureHandlers } from './reconfigure-methods.js';
 
 const controlActions: readonly ControlAction[] = [
   'kill',
@@ -42,8 +42,8 @@ export function supervisorService(
     authorize: requireOperator,
     stream: { [journalMethod]: journalStream(world, telemetry.journal), [lockMethod]: createLockHandler() },
     unary: {
-      ...restoreMethods(telemetry.tracer, cluster),
-      ...(reconfigurer && reconfigureMethods(reconfigurer)),
+      ...createRestoreHandlers(telemetry.tracer, cluster),
+      ...(reconfigurer && createReconfigureHandlers(reconfigurer)),
       [supervisorMethods.status]: async () => ({
         head: withPendingChanges(await cluster.status()),
         payload: noBytes,

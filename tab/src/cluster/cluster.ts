@@ -32,7 +32,7 @@ export class Cluster implements ProcessEnvironment {
   readonly processes: readonly SimulatedProcess[];
   readonly pods: SimulatedPods;
   readonly user: ShellContext;
-  #pid = 100;
+  #lastPid = 100;
 
   constructor(seed: number, site: Site) {
     this.simulation = new Simulation({ seed, independentLinks: true });
@@ -58,8 +58,8 @@ export class Cluster implements ProcessEnvironment {
   }
 
   nextPid(): number {
-    this.#pid += 1;
-    return this.#pid;
+    this.#lastPid += 1;
+    return this.#lastPid;
   }
 
   /**

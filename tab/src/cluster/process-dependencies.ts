@@ -29,7 +29,7 @@ export function createHostTelemetry(world: World, component: string): Telemetry 
 }
 
 /** Creates, for a simulated process, the dependencies that runComponent() gives to a real process. */
-export function processDependencies(
+export function createProcessDependencies(
   hostWorld: World,
   options: Pick<DebugOptions, 'component' | 'running' | 'processInfo'>,
 ): { readonly world: World; readonly config: ComponentConfig } {

@@ -7,7 +7,7 @@ import type { WireContext } from '@kubelab/wire';
 import type { Simulation, Timer, World } from '@kubelab/world';
 import { messageOf } from '@kubelab/world/helpers';
 import type { ComponentDefinition } from './components.js';
-import { processDependencies } from './process-dependencies.js';
+import { createProcessDependencies } from './process-dependencies.js';
 import type { ViewingNetwork } from './viewing-network.js';
 
 const stopGraceMs = 4_000;
@@ -54,10 +54,10 @@ export class SimulatedProcess {
   }
 
   get isReady(): boolean {
-    return this.#responding?.ready() === true;
+    return this.#reachableComponent?.ready() === true;
   }
 
-  get #responding(): RunningComponent | undefined {
+  get #reachableComponent(): RunningComponent | undefined {
     const isReachable = this.state === 'running' && !this.#environment.expiredCertificates.has(this.definition.name);
     return isReachable ? this.#currentRun?.component : undefined;
   }
@@ -71,8 +71,8 @@ export class SimulatedProcess {
       kind,
       pid: this.#currentRun?.pid ?? null,
       address: `${name}:${wireAddressOf(name).port}`,
-      state: this.state === 'running' && this.#responding === undefined ? unresponsiveState : this.state,
-      role: this.#responding?.role() ?? '',
+      state: this.state === 'running' && this.#reachableComponent === undefined ? unresponsiveState : this.state,
+      role: this.#reachableComponent?.role() ?? '',
       ready: this.isReady,
       restarts: this.#restarts,
       memoryBytes: null,
@@ -120,7 +120,7 @@ export class SimulatedProcess {
 
   async #runComponent(run: ProcessRun): Promise<void> {
     const { name, kind, start } = this.definition;
-    const { world, config } = processDependencies(this.#environment.boot(name), {
+    const { world, config } = createProcessDependencies(this.#environment.boot(name), {
       component: kind,
       running: () => run.component,
       processInfo: () => ({ pid: run.pid, memoryBytes: 0 }),

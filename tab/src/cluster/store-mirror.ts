@@ -44,19 +44,19 @@ export class StoreMirror {
   }
 
   /** Returns a store that refuses writes. Its watches report all keys, and cannot begin in the past. */
-  reader(): Store {
-    const refuse = () => Promise.reject(new StoreError('unavailable', 'this store is read-only'));
+  createReadOnlyStore(): Store {
+    const rejectAsReadOnly = () => Promise.reject(new StoreError('unavailable', 'this store is read-only'));
     return {
       range: async (request) => this.#server().range({ ...request, serializable: true }, internalCaller),
       status: async () => this.#server().status(internalCaller),
       watch: (request) => this.#watch(request),
-      txn: refuse,
-      compact: refuse,
-      leaseGrant: refuse,
-      leaseRevoke: refuse,
-      leaseKeepAlive: refuse,
-      leaseTimeToLive: refuse,
-      leaseLeases: refuse,
+      txn: rejectAsReadOnly,
+      compact: rejectAsReadOnly,
+      leaseGrant: rejectAsReadOnly,
+      leaseRevoke: rejectAsReadOnly,
+      leaseKeepAlive: rejectAsReadOnly,
+      leaseTimeToLive: rejectAsReadOnly,
+      leaseLeases: rejectAsReadOnly,
       close: async () => undefined,
     };
   }

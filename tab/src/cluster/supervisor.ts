@@ -21,17 +21,17 @@ export function serveSupervisor(
   const control = async (names: readonly string[], action: ControlAction, wholeNode: boolean) => {
     const targets = names.flatMap((name) => processes.filter(({ definition }) => definition.name === name));
     const previousStates = targets.map(({ state }) => state);
-    for (const target of targets) await perform(environment, target, action, wholeNode);
+    for (const target of targets) await applyAction(environment, target, action, wholeNode);
     for (const { name } of targets
       .map(({ definition }) => definition)
       .filter(({ kind }) => kind === 'kubelet')) {
       if (wholeNode && (action === 'kill' || action === 'stop')) pods.powerOffMachine(name);
       if (action === 'resume' || (wholeNode && action === 'pause'))
-        pods.pauseMachine(name, action === 'pause');
+        pods.setMachinePaused(name, action === 'pause');
     }
     return previousStates;
   };
-  const resumePods = async (name: string) => pods.pauseMachine(name, false);
+  const resumePods = async (name: string) => pods.setMachinePaused(name, false);
   const specs = processes.map(({ definition }) => definition);
   const service = {
     authorize: requireOperator,
@@ -45,7 +45,7 @@ export function serveSupervisor(
   return serveWire(environment.supervisor, { address: wireAddressOf(world.host), tls, services: [service] });
 }
 
-async function perform(
+async function applyAction(
   environment: ProcessEnvironment,
   target: SimulatedProcess,
   action: ControlAction,

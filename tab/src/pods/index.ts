@@ -8,7 +8,7 @@ import { NetworkClient, nodeErrorText } from './network/client.js';
 import { returnConnectError, ConnectError, type Server } from './network/contract.js';
 import { createDnsSockets } from './network/dns-sockets.js';
 import { PodNetwork } from './network/network.js';
-import { probeClientOver } from './network/probes.js';
+import { createProbeClient } from './network/probes.js';
 import { SimulatedDataPlane } from './network/service-plane.js';
 import { Machine, nodeIpOf } from './node/machine.js';
 import { MachineFaults } from './node/machine-faults.js';
@@ -63,7 +63,7 @@ export class SimulatedPods {
     const faults = this.#faultsByNode.get(nodeName) ?? new MachineFaults(machine);
     this.#faultsByNode.set(nodeName, faults);
     faults.powerOn();
-    this.pauseMachine(nodeName, false);
+    this.setMachinePaused(nodeName, false);
     const { ip, podCidr } = machine;
     this.#simulation.network.alias(ip, world.host);
     const kubeletMachine = {
@@ -74,7 +74,7 @@ export class SimulatedPods {
       faults,
       clusterDns: { servers: [this.#dnsIp], domain },
       runtime: new MachineRuntime(machine, world.timers),
-      probeClient: probeClientOver(new NetworkClient({ world, network, ip, nodeIp: ip })),
+      probeClient: createProbeClient(new NetworkClient({ world, network, ip, nodeIp: ip })),
       writeFolder: machine.writeFolder.bind(machine),
       readFile: (path: string) => machine.disk.get(diskPath(path)),
     };
@@ -85,10 +85,10 @@ export class SimulatedPods {
   /** Kills the node's containers, as a power cut does. */
   powerOffMachine(nodeName: string): void {
     this.#machines.get(nodeName)?.powerOff();
-    this.pauseMachine(nodeName, false);
+    this.setMachinePaused(nodeName, false);
   }
 
-  pauseMachine(nodeName: string, isPaused: boolean): void {
+  setMachinePaused(nodeName: string, isPaused: boolean): void {
     if (isPaused) this.#simulation.pause(podsHostName(nodeName));
     else this.#simulation.resume(podsHostName(nodeName));
   }
@@ -96,9 +96,9 @@ export class SimulatedPods {
   startKubeProxy(world: World, config: NodeConfig): Promise<RunningComponent> {
     const nodeIp = nodeIpOf(config.index);
     const simulatedPlane = (options: DataPlaneOptions) => {
-      const plane = new SimulatedDataPlane(options, nodeIp);
-      this.#network.setPlane(nodeIp, plane);
-      return plane;
+      const dataPlane = new SimulatedDataPlane(options, nodeIp);
+      this.#network.setPlane(nodeIp, dataPlane);
+      return dataPlane;
     };
     return startKubeProxy(world, { ...config, nodeIp, network: 'interface', simulatedPlane });
   }

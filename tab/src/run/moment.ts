@@ -24,7 +24,7 @@ const jsonBytesMax = runLimits.inputBytesMax + 16 * runLimits.inputsMax;
  * Links are decompressed in chunks, so that an oversized link is rejected early. One chunk expands to at most
  * about 1 MiB.
  */
-const pieceBytes = 1_024;
+const chunkBytes = 1_024;
 const linkPattern = /^1~([\w.+-]{1,32})~(\w{1,32})~(\d{1,10})~(\d{1,15})~([0-9a-f]{8}|)~([\w-]+)$/;
 
 /** Rewinds a moment to `atUs`, and drops the inputs at or after that time. */
@@ -33,15 +33,15 @@ export function momentBefore(moment: Moment, atUs: number): Moment {
 }
 
 /** Caches the encoded inputs, because a link's time changes much more often than its inputs. */
-const packed = new WeakMap<Moment['inputs'], string>();
+const packedInputsCache = new WeakMap<Moment['inputs'], string>();
 
 export function encodeMoment({ version, build, seed, atUs, hash, inputs }: Moment): string {
-  const text = packed.get(inputs) ?? pack(inputs);
-  packed.set(inputs, text);
+  const text = packedInputsCache.get(inputs) ?? compressInputs(inputs);
+  packedInputsCache.set(inputs, text);
   return [formatVersion, version, build, seed, atUs, hash, text].join('~');
 }
 
-function pack(inputs: Moment['inputs']): string {
+function compressInputs(inputs: Moment['inputs']): string {
   const pairs = inputs.map(({ atUs, input }, index) => [atUs - (inputs[index - 1]?.atUs ?? 0), input]);
   return Buffer.from(deflateSync(Buffer.from(JSON.stringify(pairs)), { level: 9 })).toString('base64url');
 }
@@ -60,17 +60,17 @@ export function decodeMoment(text: string): Moment {
 
 function unpack(data: string): unknown {
   const compressedBytes = Buffer.from(data, 'base64url');
-  const pieces: Uint8Array[] = [];
+  const chunks: Uint8Array[] = [];
   let totalBytes = 0;
-  const inflate = new Inflate((piece) => {
-    totalBytes += piece.length;
+  const inflate = new Inflate((chunk) => {
+    totalBytes += chunk.length;
     if (totalBytes > jsonBytesMax) throw tooLarge(`${runLimits.inputBytesMax / 1024} KiB of inputs`);
-    pieces.push(piece);
+    chunks.push(chunk);
   });
   try {
-    for (let at = 0; at < compressedBytes.length; at += pieceBytes)
-      inflate.push(compressedBytes.subarray(at, at + pieceBytes), at + pieceBytes >= compressedBytes.length);
-    return JSON.parse(Buffer.concat(pieces).toString());
+    for (let at = 0; at < compressedBytes.length; at += chunkBytes)
+      inflate.push(compressedBytes.subarray(at, at + chunkBytes), at + chunkBytes >= compressedBytes.length);
+    return JSON.parse(Buffer.concat(chunks).toString());
   } catch (error) {
     throw error instanceof TabError ? error : damagedLinkError(error);
   }

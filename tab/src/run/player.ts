@@ -31,18 +31,18 @@ export interface PlayerListener {
  * Advances a simulation run at the chosen multiple of real time, and yields to other work between advances.
  */
 export class Player {
-  readonly #real: Pick<World, 'clock' | 'timers'>;
+  readonly #realWorld: Pick<World, 'clock' | 'timers'>;
   readonly #run: Run;
   readonly #listener: PlayerListener;
   #settings = { paused: true, hidden: false, speed: 1 };
-  #rate = 1;
+  #actualRate = 1;
   #reportedRate = 0;
   #tickedAtMs = 0;
   #timer: Timer | undefined;
   #queueTail: Promise<unknown> = Promise.resolve();
 
-  constructor(real: Pick<World, 'clock' | 'timers'>, run: Run, listener: PlayerListener) {
-    this.#real = real;
+  constructor(realWorld: Pick<World, 'clock' | 'timers'>, run: Run, listener: PlayerListener) {
+    this.#realWorld = realWorld;
     this.#run = run;
     this.#listener = listener;
   }
@@ -58,7 +58,7 @@ export class Player {
 
   /** Returns real timers that fire only between two advances. An interval skips the times that it misses. */
   timersBetweenAdvances(): Timers {
-    const { timers } = this.#real;
+    const { timers } = this.#realWorld;
     const deferTimer =
       (startTimer: Timers['setTimeout']): Timers['setTimeout'] =>
       (callback, delayMs) => {
@@ -93,8 +93,8 @@ export class Player {
       if (!(settings.speed >= speeds.min && settings.speed <= speeds.max))
         throw new TabError(`The speed must be between ${speeds.min} and ${speeds.max}.`);
       this.#settings = settings;
-      this.#rate = settings.speed;
-      this.#tickedAtMs = this.#real.clock.monotonicMs();
+      this.#actualRate = settings.speed;
+      this.#tickedAtMs = this.#realWorld.clock.monotonicMs();
       this.#schedule();
     });
   }
@@ -104,7 +104,7 @@ export class Player {
   }
 
   #schedule(): void {
-    const { clock, timers } = this.#real;
+    const { clock, timers } = this.#realWorld;
     this.#timer?.cancel();
     if (!this.#isPlaying) return;
     const tick = () => this.#enqueue(() => this.#tick()).catch(this.#listener.onError);
@@ -113,7 +113,7 @@ export class Player {
 
   async #tick(): Promise<void> {
     if (!this.#isPlaying) return;
-    const { clock } = this.#real;
+    const { clock } = this.#realWorld;
     const { speed } = this.#settings;
     const beganAtMs = clock.monotonicMs();
     const gapMs = Math.min(gapMsMax, beganAtMs - this.#tickedAtMs);
@@ -129,14 +129,14 @@ export class Player {
       toUs,
       () => simulation.events >= eventCountTarget && workedMs() > workMsMax,
     );
-    this.#rate = ranOutOfTime ? Math.min(speed, (this.#run.nowUs - fromUs) / 1_000 / workedMs()) : speed;
+    this.#actualRate = ranOutOfTime ? Math.min(speed, (this.#run.nowUs - fromUs) / 1_000 / workedMs()) : speed;
     if (this.#run.nowUs >= runLimits.runUsMax) {
       this.#settings.paused = true;
       this.#listener.onTimeLimit();
     }
     // At normal speed, reports only once a second: the dashboard can extrapolate the time, and each report
     // causes a redraw.
-    if (this.#rate !== 1 || this.#reportedRate !== 1 || Math.floor(fromUs / 1e6) < Math.floor(toUs / 1e6))
+    if (this.#actualRate !== 1 || this.#reportedRate !== 1 || Math.floor(fromUs / 1e6) < Math.floor(toUs / 1e6))
       this.#reportTime();
     this.#schedule();
   }
@@ -149,7 +149,7 @@ export class Player {
       elapsedMs: nowUs / 1_000,
       readyAtMs: readyAtUs / 1_000,
     };
-    this.#reportedRate = this.#isPlaying ? this.#rate : 0;
+    this.#reportedRate = this.#isPlaying ? this.#actualRate : 0;
     this.#listener.onTimeChanged({ ...times, paused, speed, hash: messages.hash }, this.#reportedRate);
   }
 }

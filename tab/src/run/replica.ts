@@ -25,7 +25,7 @@ export class Replayer {
   #target: Moment | undefined;
 
   /** Stops early if `shouldContinue` returns false, or if a later call requests a different moment. */
-  reach(
+  replayTo(
     site: Site,
     moment: Moment,
     shouldContinue: (run: Run) => boolean = () => true,

@@ -17,7 +17,7 @@ function toApiRequest({ method, url, headers, body = '' }: PageRequest): ApiRequ
   return { method, ...splitUrl(url), headers: otherHeaders, body: Buffer.from(body), trace };
 }
 
-function replyWhole(reply: Replier, status: number, text: string): void {
+function sendFullResponse(reply: Replier, status: number, text: string): void {
   reply({ type: 'head', status });
   reply({ type: 'data', text });
   reply({ type: 'end' });
@@ -31,21 +31,21 @@ export async function replyJson(reply: Replier, work: () => Promise<unknown>): P
   try {
     const value = await work();
     if (value === undefined) throw new WireError('notFound', 'there is no such path');
-    replyWhole(reply, 200, JSON.stringify(value));
+    sendFullResponse(reply, 200, JSON.stringify(value));
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     const { status, body } = failureResponse(error);
-    replyWhole(reply, status, JSON.stringify(body));
+    sendFullResponse(reply, status, JSON.stringify(body));
   }
 }
 
 export async function replyToWrite(reply: Replier, api: ApiTransport, request: PageRequest): Promise<void> {
   try {
     const { code, body } = await api.request(toApiRequest(request));
-    replyWhole(reply, code, new TextDecoder().decode(body));
+    sendFullResponse(reply, code, new TextDecoder().decode(body));
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
-    replyWhole(reply, error.code, JSON.stringify({ reason: error.reason, message: error.message }));
+    sendFullResponse(reply, error.code, JSON.stringify({ reason: error.reason, message: error.message }));
   }
 }
 

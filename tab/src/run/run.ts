@@ -11,7 +11,7 @@ import { User } from './user.js';
 const startUsMax = 60e6;
 const readyCheckUs = 50_000;
 const stepUsMax = 15e6;
-const replayPieceUs = 250_000;
+const replayChunkUs = 250_000;
 const labelLengthMax = 120;
 
 /**
@@ -134,7 +134,7 @@ export class Run {
     for (const nextInput of [...inputs.slice(this.#inputs.length), { atUs, input: undefined }]) {
       do {
         if (!shouldContinue()) return false;
-        await this.advanceTo(Math.min(nextInput.atUs, this.#nowUs + replayPieceUs));
+        await this.advanceTo(Math.min(nextInput.atUs, this.#nowUs + replayChunkUs));
       } while (this.#nowUs < nextInput.atUs);
       if (nextInput.input !== undefined) await this.apply(nextInput.input);
     }

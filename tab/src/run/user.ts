@@ -101,7 +101,7 @@ export class User {
   async #runCommand(id: number, line: string): Promise<void> {
     const interruptController = new AbortController();
     const stdin = new Tty({
-      reading: (isReading) => this.#emitEvent({ id, type: 'reading', isReading }),
+      setReading: (isReading) => this.#emitEvent({ id, type: 'reading', isReading }),
       clear: () => this.#emitEvent({ id, type: 'clear' }),
     });
     stdin.onInterrupt(() => interruptController.abort());

@@ -16,7 +16,7 @@ export function createApiTransport(
   tls: TlsMaterial,
 ): ApiTransport {
   const openTransport = async () => {
-    const reasons: string[] = [];
+    const failureMessages: string[] = [];
     for (const address of addresses) {
       try {
         const connection = await wire.world.network.connect({
@@ -29,10 +29,10 @@ export function createApiTransport(
         return connectApiserver(wire, { addresses, tls });
       } catch (error) {
         if (!(error instanceof NetworkError)) throw error;
-        reasons.push(error.message);
+        failureMessages.push(error.message);
       }
     }
-    throw new ConnectionError(`Unable to connect to the server: ${reasons.join('; ')}`);
+    throw new ConnectionError(`Unable to connect to the server: ${failureMessages.join('; ')}`);
   };
   let cachedTransport: Promise<ApiTransport> | undefined;
   const transport = () => {

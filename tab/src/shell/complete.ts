@@ -5,7 +5,7 @@ import { commonFlags, verbs as ownVerbs, titleOf } from '@kubelab/kubectl';
 import { imageNames } from '../pods/images/catalogue.js';
 import type { Files } from '../pods/system/files.js';
 import { Pipe } from '../pods/system/pipe.js';
-import { pathOf } from '../pods/system/task.js';
+import { resolvePath } from '../pods/system/task.js';
 import { helpTopics } from './help.js';
 import { tabHost } from './kubelab.js';
 import type { ShellEnvironment } from './session.js';
@@ -65,10 +65,10 @@ async function findCandidates(
   [program, ...args]: readonly string[],
   typed: string,
 ): Promise<readonly string[]> {
-  const previous = args.at(-1) ?? '';
+  const previousWord = args.at(-1) ?? '';
   if (program === undefined) return sources.programs;
-  if (previous === '-n' || previous === '--namespace') return listNames(sources, 'namespaces');
-  if (fileFlags.includes(previous) && !(previous === '-f' && args.includes('logs')))
+  if (previousWord === '-n' || previousWord === '--namespace') return listNames(sources, 'namespaces');
+  if (fileFlags.includes(previousWord) && !(previousWord === '-f' && args.includes('logs')))
     return fileNames(sources, typed);
   if (program === 'kubectl' || program === 'k') return kubectlCandidates(sources, args, typed);
   if (program === 'kubelab') return kubelabCandidates(sources, args);
@@ -125,8 +125,8 @@ async function kubelabCandidates(
 function fileNames(sources: CompletionSources, typed: string): string[] {
   const { files } = sources;
   const folder = typed.slice(0, typed.lastIndexOf('/') + 1);
-  const paths = (files.list(pathOf(sources, folder)) ?? []).map((name) => folder + name);
-  return paths.map((path) => (files.read(pathOf(sources, path)) === undefined ? `${path}/` : path));
+  const paths = (files.list(resolvePath(sources, folder)) ?? []).map((name) => folder + name);
+  return paths.map((path) => (files.read(resolvePath(sources, path)) === undefined ? `${path}/` : path));
 }
 
 async function listNames({ reader, namespace }: CompletionSources, type: string): Promise<string[]> {

@@ -2,7 +2,7 @@ import { ApiError, isObject, type JsonObject, parseYaml } from '@kubelab/api';
 import { yamlOutput } from '@kubelab/kubectl';
 import type { Task } from '../pods/system/contract.js';
 import { ProgramError } from '../pods/system/errors.js';
-import { pathOf } from '../pods/system/task.js';
+import { resolvePath } from '../pods/system/task.js';
 
 export type Section = 'cluster' | 'context' | 'user';
 
@@ -39,7 +39,7 @@ export class Kubeconfig {
   /** Throws ProgramError if the file is not YAML. */
   constructor(task: Task) {
     this.#task = task;
-    this.path = pathOf(task, task.env.get('KUBECONFIG') || defaultPath);
+    this.path = resolvePath(task, task.env.get('KUBECONFIG') || defaultPath);
     try {
       const fields = parseYaml(
         task.system.files.read(this.path) ?? (this.path === defaultPath ? defaultKubeconfig : ''),

@@ -5,7 +5,7 @@ import { waitForAbort } from '@kubelab/world';
 import type { ShellContext } from '../contract.js';
 import type { Task } from '../pods/system/contract.js';
 import { ProgramError } from '../pods/system/errors.js';
-import { fork, runKillable, onAbort, pathOf, terminatedCode } from '../pods/system/task.js';
+import { fork, runKillable, onAbort, resolvePath, terminatedCode } from '../pods/system/task.js';
 import { Tty } from '../pods/system/tty.js';
 import { createApiTransport } from './api-transport.js';
 import { createCommandWorld } from './command-world.js';
@@ -114,7 +114,7 @@ async function runKubectl(
   const { world, end } = createCommandWorld(context.wire.world, task.system.files);
   const removeAbortListener = onAbort(task.signal, end);
   const environment = {
-    reach: (server: string | undefined) =>
+    connectionTo: (server: string | undefined) =>
       createServerLink(context, { ...context.wire, world }, task, verb === 'config' ? undefined : server),
     version: context.version,
     command: undefined,
@@ -123,7 +123,7 @@ async function runKubectl(
     terminal: withComponentHint(terminalOf(task, task.signal)),
     clock: world.clock,
     timers: world.timers,
-    readFiles: userFiles(world.disk, (path) => pathOf(task, path)),
+    readFiles: userFiles(world.disk, (path) => resolvePath(task, path)),
     readStdin: () => stdinBytes(task),
     edit: async (name: string, text: string) => {
       const saved = await io.edit(name, text);

@@ -2,7 +2,7 @@ import { kubelabInTab, type TabHost } from '@kubelab/cli/in-tab';
 import type { World } from '@kubelab/world';
 import type { Task } from '../pods/system/contract.js';
 import { linesOf } from '../pods/system/pipe.js';
-import { onAbort, pathOf } from '../pods/system/task.js';
+import { onAbort, resolvePath } from '../pods/system/task.js';
 import { createCommandWorld } from './command-world.js';
 import { kubectl } from './kubectl.js';
 import { type Session, type ShellEnvironment, stdinBytes, terminalOf } from './session.js';
@@ -52,7 +52,7 @@ export function tabHost(
     version,
     addresses: new Map(Object.entries({ ...components, supervisor })),
     terminal: { ...terminalOf(task, task.signal), columns },
-    resolvePath: (path) => pathOf(task, path),
+    resolvePath: (path) => resolvePath(task, path),
     wireContext: () => ({ ...wire, world }),
     onInterrupt: () => {},
     readStdin: () => stdinBytes(task),

@@ -43,21 +43,21 @@ function forwardStdin({ stdin, signal }: Task, stream: WireStream, tty: boolean)
   const send = (text: string, end = false) =>
     stream.send({ head: { channel: channels.stdin, end }, payload: Buffer.from(text) });
   let isStopped = false;
-  let release: (() => void) | undefined;
+  let removeInterruptHandler: (() => void) | undefined;
   const sendInterrupt = () => {
-    release?.();
+    removeInterruptHandler?.();
     send(controlKeys.interrupt);
   };
   const onOutput = () => {
-    release?.();
-    if (tty && !isStopped) release = terminal?.onInterrupt(sendInterrupt);
+    removeInterruptHandler?.();
+    if (tty && !isStopped) removeInterruptHandler = terminal?.onInterrupt(sendInterrupt);
   };
   const stop = () => {
     isStopped = true;
-    release?.();
+    removeInterruptHandler?.();
     terminal?.dropReader();
   };
-  const pump = async () => {
+  const pumpInput = async () => {
     do {
       for await (const text of stdin) if (isStopped || !send(text)) return;
     } while (tty && !isStopped && send(controlKeys.endOfInput));
@@ -65,7 +65,7 @@ function forwardStdin({ stdin, signal }: Task, stream: WireStream, tty: boolean)
   };
   onOutput();
   const removeAbortListener = onAbort(signal, stop);
-  void pump();
+  void pumpInput();
   return {
     onOutput,
     stop: () => {

@@ -12,7 +12,7 @@ import {
   interruptedCode,
   runKillable,
   notFoundCode,
-  pathOf,
+  resolvePath,
   printLines,
   runProgram,
 } from '../pods/system/task.js';
@@ -27,7 +27,7 @@ import type { Session, ShellEnvironment } from './session.js';
 
 async function edit({ io }: Session, task: Task, [name, ...extraArgs]: readonly string[]): Promise<number> {
   const { files } = task.system;
-  const path = pathOf(task, name ?? '');
+  const path = resolvePath(task, name ?? '');
   if (extraArgs.length > 0 || files.list(path) !== undefined)
     throw new ProgramError('specify exactly one file', 2);
   const saved = await io.edit(path.slice(1), files.read(path) ?? '');

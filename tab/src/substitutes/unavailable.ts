@@ -4,8 +4,8 @@
  */
 export function unavailable(name: string): () => never {
   // Not an arrow function, because the stub may be used as a base class.
-  function refuse(): never {
+  function throwUnavailable(): never {
     throw new Error(`${name} is not available in a browser tab`);
   }
-  return refuse;
+  return throwUnavailable;
 }

@@ -19,9 +19,9 @@ const crcTable = Int32Array.from({ length: 256 }, (_, byte) => {
   return crc;
 });
 
-export function crc32(data: string | Uint8Array, previous = 0): number {
+export function crc32(data: string | Uint8Array, previousCrc = 0): number {
   const bytes = typeof data === 'string' ? Buffer.from(data) : data;
-  let crc = ~previous;
+  let crc = ~previousCrc;
   for (let at = 0; at < bytes.length; at += 1)
     crc = (crcTable[(crc ^ (bytes[at] ?? 0)) & 0xff] ?? 0) ^ (crc >>> 8);
   return ~crc >>> 0;

@@ -13,7 +13,7 @@ const progressEveryMs = 100;
 const timeLimitNotice = `A cluster in a tab runs for at most ${runLimits.runUsMax / 3_600e6} hours. Rewind it, or start over.`;
 
 type DashboardMessage = Extract<ToWorker, { id: number }>;
-export type Post = (message: FromWorker) => void;
+export type PostToDashboard = (message: FromWorker) => void;
 
 interface OpenExchange extends Exchange {
   /** Aborts when the exchange is closed. */
@@ -25,29 +25,29 @@ interface OpenExchange extends Exchange {
  * dashboard's messages.
  */
 export class DashboardServer {
-  #post: Post;
-  readonly #playing: Promise<ActiveRun & RunWithTranscript>;
+  #post: PostToDashboard;
+  readonly #activeRun: Promise<ActiveRun & RunWithTranscript>;
   readonly #exchanges = new Map<number, OpenExchange>();
   #phase: Phase = { type: 'starting' };
   #shouldContinueReplay = true;
   #unfollowTranscript = () => {};
 
-  constructor(site: Site, initialState: InitialState, post: Post, replayer = new Replayer()) {
+  constructor(site: Site, initialState: InitialState, post: PostToDashboard, replayer = new Replayer()) {
     this.#post = post;
-    this.#playing = this.#startRun(site, initialState, replayer);
-    this.#playing.catch((error: unknown) => this.#fail(error));
+    this.#activeRun = this.#startRun(site, initialState, replayer);
+    this.#activeRun.catch((error: unknown) => this.#fail(error));
   }
 
   /** Reconnects a reloaded dashboard to the existing run. */
-  async attach(post: Post): Promise<void> {
+  async attach(post: PostToDashboard): Promise<void> {
     for (const { closeController } of this.#exchanges.values()) closeController.abort(reloadReason);
     this.#exchanges.clear();
     this.#unfollowTranscript();
     this.#post = post;
-    const playing = await this.#playing;
-    await playing.player.runExclusive(() => {
-      playing.run.user.detach();
-      this.#streamHistory(playing);
+    const activeRun = await this.#activeRun;
+    await activeRun.player.runExclusive(() => {
+      activeRun.run.user.detach();
+      this.#streamHistory(activeRun);
     });
     this.#setPhase(this.#phase.type === 'failed' ? this.#phase : { type: 'ready' });
   }
@@ -63,7 +63,7 @@ export class DashboardServer {
   }
 
   async stop(): Promise<void> {
-    const { player, viewer } = await this.#playing;
+    const { player, viewer } = await this.#activeRun;
     for (const { reply } of this.#exchanges.values()) reply({ type: 'end' });
     await player.updateSettings({ paused: true });
     await viewer.stop();
@@ -88,18 +88,18 @@ export class DashboardServer {
 
   async #serve(message: DashboardMessage, exchange: Exchange): Promise<void> {
     if (message.type === 'call' && message.name === 'stopReplay') this.#shouldContinueReplay = false;
-    const playing = await this.#playing;
+    const activeRun = await this.#activeRun;
     switch (message.type) {
       case 'call': {
         const { name, args } = message;
         const value =
-          name === 'stopReplay' ? undefined : await Reflect.apply(createWorkerCalls(playing)[name], undefined, args);
+          name === 'stopReplay' ? undefined : await Reflect.apply(createWorkerCalls(activeRun)[name], undefined, args);
         return exchange.reply({ type: 'end', value });
       }
       case 'request':
-        return serveRequest(playing, message.request, exchange);
+        return serveRequest(activeRun, message.request, exchange);
       case 'socket':
-        return serveSocket(playing, message.url, exchange);
+        return serveSocket(activeRun, message.url, exchange);
       case 'send':
         return exchange.receive?.(JSON.parse(message.text));
       case 'close':
@@ -138,10 +138,10 @@ export class DashboardServer {
   }
 
   async #replay(site: Site, moment: Moment, replayer: Replayer) {
-    let reportAtMs = 0;
-    const startedRun = await replayer.reach(site, moment, (run) => {
-      if (realClock.monotonicMs() >= reportAtMs) {
-        reportAtMs = realClock.monotonicMs() + progressEveryMs;
+    let nextReportAtMs = 0;
+    const startedRun = await replayer.replayTo(site, moment, (run) => {
+      if (realClock.monotonicMs() >= nextReportAtMs) {
+        nextReportAtMs = realClock.monotonicMs() + progressEveryMs;
         this.#setPhase({ type: 'replaying', doneMs: run.nowUs / 1_000, totalMs: moment.atUs / 1_000 });
       }
       return this.#shouldContinueReplay;

@@ -1,4 +1,4 @@
-import { parseCall, readsOnly, type SocketHandler } from '@kubelab/dashboard';
+import { parseCall, isReadOnlyMethod, type SocketHandler } from '@kubelab/dashboard';
 import type { OpenStream, PageRequest } from '@kubelab/dashboard/tab';
 import { waitForAbort } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
@@ -49,13 +49,13 @@ export async function serveRequest(
   }
   const body: unknown = JSON.parse(request.body ?? '{}');
   const rpcCall = path === `${dashboardPrefix}call` ? parseCall(body) : undefined;
-  if (rpcCall === undefined || readsOnly(rpcCall.method))
+  if (rpcCall === undefined || isReadOnlyMethod(rpcCall.method))
     return replyJson(reply, () => viewer.handleRequest(path.slice(dashboardPrefix.length), body));
   await player.runExclusive(() => run.apply({ type: 'call', ...rpcCall, head: propertiesOf(rpcCall.head) }, reply));
 }
 
-export async function serveSocket(playing: ActiveRun, url: string, exchange: Exchange): Promise<void> {
-  const { api, live } = playing.viewer;
+export async function serveSocket(activeRun: ActiveRun, url: string, exchange: Exchange): Promise<void> {
+  const { api, live } = activeRun.viewer;
   const { path, query } = splitUrl(url);
   const { component = '', method = '', watch, 'kubelab.accept': accept = 'application/json' } = query;
   if (watch === 'true')
@@ -64,10 +64,10 @@ export async function serveSocket(playing: ActiveRun, url: string, exchange: Exc
     throw new TabError("Simulated pods have no terminal. Use 'kubectl exec POD -- COMMAND'.");
   exchange.reply({ type: 'head', status: 200 });
   if (path === `${dashboardPrefix}live`) attachHandler(live.createLiveHandler(), exchange);
-  else if (readsOnly(method)) attachHandler(live.relay(component, method), exchange);
+  else if (isReadOnlyMethod(method)) attachHandler(live.relay(component, method), exchange);
   else
     exchange.receive = (head) =>
-      serveRecordedStream(playing, { component, method, head: propertiesOf(head) }, exchange);
+      serveRecordedStream(activeRun, { component, method, head: propertiesOf(head) }, exchange);
 }
 
 function attachHandler(handler: SocketHandler, exchange: Exchange): void {

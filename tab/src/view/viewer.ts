@@ -1,7 +1,7 @@
 import { newestVersion } from '@kubelab/api';
 import { createInProcessTransport, serveApiserver } from '@kubelab/apiserver';
 import type { ApiTransport } from '@kubelab/client';
-import { createComponentClients, createLiveData, type LiveData, respond } from '@kubelab/dashboard';
+import { createComponentClients, createLiveData, type LiveData, handleDashboardRequest } from '@kubelab/dashboard';
 import { simulatedApiserverConfig, tlsOf, wireAddressOf } from '@kubelab/sim/control-plane';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { groups } from '@kubelab/topology';
@@ -26,7 +26,7 @@ export async function startViewer(cluster: Cluster, timers: Timers): Promise<Vie
   const context = { world, telemetry: silentTelemetry(world, 'dashboard', viewerName), links: createLinks() };
   // The viewer joins the apiservers' group, because kubelets serve logs and usage only to that group.
   const tls = tlsOf(viewerName, [groups.operators, groups.apiservers]);
-  const store = cluster.storeMirror.reader();
+  const store = cluster.storeMirror.createReadOnlyStore();
   const config = simulatedApiserverConfig({
     ...context,
     name: viewerName,
@@ -46,7 +46,7 @@ export async function startViewer(cluster: Cluster, timers: Timers): Promise<Vie
   return {
     api: createInProcessTransport(world, apiserver.handler, user),
     live,
-    handleRequest: (path, body) => respond(dependencies, path, body, visitor),
+    handleRequest: (path, body) => handleDashboardRequest(dependencies, path, body, visitor),
     stop: async () => {
       live.stop();
       await Promise.all([calls.close(), apiserver.stop()]);

@@ -1,6 +1,6 @@
 import type { Chooser } from './chooser.js';
 import { quote } from './run-script.js';
-import { randomConversion, randomDecimal, randomInputName, regex } from './text-grammar.js';
+import { randomConversion, randomDecimal, randomInputName, randomRegex } from './text-grammar.js';
 
 /**
  * Generates random awk programs, with which shell-subset.test.ts compares the simulated awk with mawk.
@@ -14,7 +14,7 @@ class AwkGrammar {
     this.#choose = choose;
   }
 
-  program({ hasLoops }: { readonly hasLoops: boolean }): string {
+  randomProgram({ hasLoops }: { readonly hasLoops: boolean }): string {
     const choose = this.#choose;
     const action = (jumpStatement: string) =>
       `{ ${choose.repeat(1, 3, () => this.#statement(hasLoops ? 2 : 0, jumpStatement), choose.oneOf('; ', '\n'))} }`;
@@ -53,7 +53,7 @@ class AwkGrammar {
         `{ ${choose.word('x $2 list[$1]')}${choose.oneOf('++', '--', ' += NF', ' -= 0.5', ' /= 4')}; print x, $0 }`,
       () => `{ NF = ${choose.integer(0, 4)}; print; print NF }`,
       () =>
-        `{ y = ${choose.word('sub gsub')}(${this.#regex()}, "${choose.oneOf('', 'X', '<&>', '\\\\&')}"${choose.maybe(', $1')}); print y, $0, NF }`,
+        `{ y = ${choose.word('sub gsub')}(${this.#randomRegex()}, "${choose.oneOf('', 'X', '<&>', '\\\\&')}"${choose.maybe(', $1')}); print y, $0, NF }`,
       () =>
         `{ y = split(${this.#randomField()}, parts${choose.oneOf('', ', ":"', ', "."', ', /[,:]/', ', " "')}); print y, parts[1], (parts[2] < 5) }`,
       () =>
@@ -80,9 +80,9 @@ class AwkGrammar {
     return this.#choose.word('$1 NR "a" 1 NR,1');
   }
 
-  #regex(): string {
+  #randomRegex(): string {
     // mawk mismatches some repeated groups that can be empty.
-    return `/${regex(this.#choose, 'awk', { repeatsGroups: false })}/`;
+    return `/${randomRegex(this.#choose, 'awk', { repeatsGroups: false })}/`;
   }
 
   /**
@@ -133,11 +133,11 @@ class AwkGrammar {
     const choose = this.#choose;
     const simple = [
       () => `${this.#randomValue(depth)} ${choose.word('== != < <= > >=')} ${this.#randomValue(0)}`,
-      () => `${this.#randomField()} ${choose.word('~ !~')} ${choose.oneOf(() => this.#regex(), '"^a"')}`,
+      () => `${this.#randomField()} ${choose.word('~ !~')} ${choose.oneOf(() => this.#randomRegex(), '"^a"')}`,
       () =>
         `${choose.maybe('!')}${choose.oneOf(
           () => this.#randomField(),
-          () => this.#regex(),
+          () => this.#randomRegex(),
         )}`,
       () => `(${this.#randomKey()}) in list`,
       () => `NR ${choose.word('== >')} ${choose.integer(1, 3)}`,
@@ -156,7 +156,7 @@ function buildAwkCommand(choose: Chooser, program: string): string {
 }
 
 export function randomAwkScript(choose: Chooser): string {
-  return buildAwkCommand(choose, new AwkGrammar(choose).program({ hasLoops: true }));
+  return buildAwkCommand(choose, new AwkGrammar(choose).randomProgram({ hasLoops: true }));
 }
 
 /**
@@ -166,7 +166,7 @@ export function randomAwkScript(choose: Chooser): string {
 export function mutatedAwkScript(choose: Chooser): string {
   const tokens = String.raw`\ " / ( ) [ ] { } , ; ! - + ++ = < ~ ? : $ # % . x`;
   for (;;) {
-    const mutant = choose.mutate(new AwkGrammar(choose).program({ hasLoops: false }), tokens);
+    const mutant = choose.mutate(new AwkGrammar(choose).randomProgram({ hasLoops: false }), tokens);
     if (!/[>|]/.test(mutant)) return buildAwkCommand(choose, mutant);
   }
 }

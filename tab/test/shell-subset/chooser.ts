@@ -30,8 +30,8 @@ export class Chooser {
     return this.oneOf(text, '', '');
   }
 
-  repeat(min: number, max: number, rule: () => string, separator = ''): string {
-    return Array.from({ length: this.integer(min, max) }, rule).join(separator);
+  repeat(min: number, max: number, generate: () => string, separator = ''): string {
+    return Array.from({ length: this.integer(min, max) }, generate).join(separator);
   }
 
   /** Inserts, replaces or deletes a token at one or two random positions. */

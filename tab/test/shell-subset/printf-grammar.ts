@@ -34,7 +34,7 @@ function formatAndArguments(choose: Chooser, conversionLetters: string): string[
 }
 
 /** Floating-point conversions are compared with dash, because bash uses the CPU's long double. */
-export function printfScript(choose: Chooser): string {
+export function randomPrintfScript(choose: Chooser): string {
   return `printf ${formatAndArguments(choose, 'sbcdiuoxXfffeEggG').map(quote).join(' ')}`;
 }
 

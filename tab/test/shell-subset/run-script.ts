@@ -40,9 +40,9 @@ export async function runSimulated(
     tasks: new Set(),
     notFoundHint: '',
   };
-  const printed = { stdout: '', stderr: '' };
-  const writer = (stream: keyof typeof printed) => (text: string) => {
-    printed[stream] += text;
+  const output = { stdout: '', stderr: '' };
+  const writer = (stream: keyof typeof output) => (text: string) => {
+    output[stream] += text;
   };
   const streams = { stdin: Pipe.of(''), stdout: writer('stdout'), stderr: writer('stderr') };
   const task = { system, env: new Map([['HOME', home]]), signal: new AbortController().signal, ...streams };
@@ -50,7 +50,7 @@ export async function runSimulated(
     runProgram(task, ['sh', '-c', script]),
     simulation.run({ untilMs: 600_000 }),
   ]);
-  return { status, ...printed };
+  return { status, ...output };
 }
 
 /** Runs all scripts in one real shell, each in a subshell. `awk` is mawk, and sed cannot start commands. */

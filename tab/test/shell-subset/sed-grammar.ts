@@ -2,12 +2,12 @@
 
 import type { Chooser } from './chooser.js';
 import { quote } from './run-script.js';
-import { randomInputName, type RegexDialect, regex } from './text-grammar.js';
+import { randomInputName, type RegexDialect, randomRegex } from './text-grammar.js';
 
-function program(choose: Chooser, dialect: RegexDialect): string {
+function randomProgram(choose: Chooser, dialect: RegexDialect): string {
   const lineAddress = () => String(choose.integer(1, 5));
   const regexAddress = () =>
-    `/${choose.oneOf(() => regex(choose, dialect), 'a', 'b', '1')}/${choose.oneOf('', '', '', 'I')}`;
+    `/${choose.oneOf(() => randomRegex(choose, dialect), 'a', 'b', '1')}/${choose.oneOf('', '', '', 'I')}`;
   const address = () => choose.oneOf(lineAddress, lineAddress, '$', regexAddress, regexAddress);
   const range = () =>
     choose.oneOf(
@@ -17,7 +17,7 @@ function program(choose: Chooser, dialect: RegexDialect): string {
     );
   const substitution = () => {
     const usesGroups = choose.integer(0, 1) === 0;
-    const pattern = regex(choose, dialect, { repeatsGroups: !usesGroups });
+    const pattern = randomRegex(choose, dialect, { repeatsGroups: !usesGroups });
     const reference = usesGroups && pattern.includes('(') ? '\\1' : '&';
     const replacement = choose.repeat(0, 3, () =>
       choose.oneOf('X', '<&>', `[${reference}]`, '\\n', '\\t', '\\&', '\\\\', ' '),
@@ -43,7 +43,7 @@ function program(choose: Chooser, dialect: RegexDialect): string {
 
 function buildSedCommand(choose: Chooser, transformScript: (script: string) => string): string {
   const isExtended = choose.integer(0, 1) === 0;
-  const script = transformScript(program(choose, isExtended ? 'extended' : 'basic'));
+  const script = transformScript(randomProgram(choose, isExtended ? 'extended' : 'basic'));
   const command = `sed ${choose.maybe('-n ')}${isExtended ? '-E ' : ''}-e ${quote(script)}`;
   if (choose.integer(0, 9) === 0) return `cat ${randomInputName(choose)} > out; ${command} -i out && cat out`;
   return `${command} ${choose.oneOf('< ', '', '', `${randomInputName(choose)} `)}${randomInputName(choose)}`;

@@ -1,13 +1,13 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the texts are shell syntax
 import type { Chooser } from './chooser.js';
 import { quote } from './run-script.js';
-import { randomInputName, regex } from './text-grammar.js';
+import { randomInputName, randomRegex } from './text-grammar.js';
 
 /**
  * Returns the setup of each generated script. The function `p` prints its arguments. The variables `a` and
  * `b` hold text, `n` and `m` hold integers, `e` is empty and `u` is not set.
  */
-function prelude(choose: Chooser): string {
+function randomPrelude(choose: Chooser): string {
   const text = () =>
     quote(
       choose.oneOf(
@@ -46,13 +46,13 @@ function randomArithmetic(choose: Chooser, depth: number): string {
   );
 }
 
-function pattern(choose: Chooser): string {
+function randomPattern(choose: Chooser): string {
   return choose.repeat(1, 3, () =>
     choose.word(`* * ? a b . , [ab] [!a] [a-c] [[:space:]] "*" \\? '.' "$b" $e`),
   );
 }
 
-function parameter(choose: Chooser): string {
+function randomExpansion(choose: Chooser): string {
   const name = () => choose.word('a a b e u 1 2');
   const fallback = () => choose.oneOf('', 'x', 'x y', '"x  y"', '$b', '"$b"', '*.txt');
   return choose.oneOf(
@@ -61,9 +61,9 @@ function parameter(choose: Chooser): string {
     () => `\${#${name()}}`,
     () => `\${${name()}${choose.word('- :- + :+')}${fallback()}}`,
     () => `\${${choose.word('e u a')}${choose.word('= :=')}3}`,
-    () => `\${${name()}${choose.word('# ## % %%')}${pattern(choose)}}`,
+    () => `\${${name()}${choose.word('# ## % %%')}${randomPattern(choose)}}`,
     () =>
-      `\${${name()}${choose.word('/ //')}${pattern(choose)}${choose.oneOf('', '/', '/X', '/"x y"', '/$m')}}`,
+      `\${${name()}${choose.word('/ //')}${randomPattern(choose)}${choose.oneOf('', '/', '/X', '/"x y"', '/$m')}}`,
     () =>
       `\${${name()}:${choose.oneOf('0', '1', 'm', '$m', ' -2', 'm+1', '9')}${choose.maybe(`:${choose.word('0 2 m')}`)}}`,
     () => `$((${randomArithmetic(choose, 2)}))`,
@@ -72,13 +72,13 @@ function parameter(choose: Chooser): string {
 }
 
 function randomWord(choose: Chooser): string {
-  const quoted = () =>
-    `"${choose.repeat(0, 2, () => choose.oneOf(() => parameter(choose), 'x', ' ', '\\$', '\\"', '\\x', "'", '*', '$*'))}"`;
+  const quotedWord = () =>
+    `"${choose.repeat(0, 2, () => choose.oneOf(() => randomExpansion(choose), 'x', ' ', '\\$', '\\"', '\\x', "'", '*', '$*'))}"`;
   const piece = () =>
     choose.oneOf(
-      () => parameter(choose),
-      () => parameter(choose),
-      quoted,
+      () => randomExpansion(choose),
+      () => randomExpansion(choose),
+      quotedWord,
       () => choose.oneOf('x', 'a', '\\ ', "'a  $b'", "''", "$'a\\tb\\''", '*.txt', 'in[0-2]', '?', '=', '"$@"'),
     );
   const braces = () =>
@@ -101,7 +101,7 @@ function randomCondition(choose: Chooser): string {
     choose.maybe('! ') +
     choose.oneOf(
       test,
-      () => `$a ${choose.word('== !=')} ${pattern(choose)}`,
+      () => `$a ${choose.word('== !=')} ${randomPattern(choose)}`,
       () => `$a =~ ${choose.word('^a (b|c)$ a.b "." [,:]+ a"*"')}`,
     );
   return choose.oneOf(
@@ -119,8 +119,8 @@ function simpleCommand(choose: Chooser, jumps: readonly string[]): string {
   const separators = () => choose.oneOf(',', "', '", ':', "''", "$'\\n'");
   const value = () =>
     choose.oneOf(
-      () => parameter(choose),
-      () => `"x${parameter(choose)}"`,
+      () => randomExpansion(choose),
+      () => `"x${randomExpansion(choose)}"`,
       '~/x:~',
       '{a,b}',
     );
@@ -153,7 +153,7 @@ function simpleCommand(choose: Chooser, jumps: readonly string[]): string {
     () => `{ echo out; echo err >&2; } ${choose.oneOf('2>&1', '2>&1 > out', '> out 2>&1', '2> out')}`,
     () => `${randomCondition(choose)} && ${choose.oneOf('exit 5', ...jumps, ...jumps)}`,
     () =>
-      `grep -c${choose.maybe('i')}E ${quote(regex(choose, 'extended').replaceAll('\\t', 'b'))} ${randomInputName(choose)}`,
+      `grep -c${choose.maybe('i')}E ${quote(randomRegex(choose, 'extended').replaceAll('\\t', 'b'))} ${randomInputName(choose)}`,
   );
 }
 
@@ -177,7 +177,7 @@ function randomCommand(choose: Chooser, depth: number, jumps: readonly string[])
     () => `for ((${counter} = 0; ${counter} < 2; ${counter}++)); ${body()}`,
     () =>
       `${counter}=0; ${choose.oneOf(`while ((${counter}++ < 2))`, `until [ $((${counter} += 1)) -gt 2 ]`)}; ${body()}`,
-    () => `case $a in ${pattern(choose)} | x) ${list(jumps)} ;; (${pattern(choose)}) ;; *) p other; esac`,
+    () => `case $a in ${randomPattern(choose)} | x) ${list(jumps)} ;; (${randomPattern(choose)}) ;; *) p other; esac`,
     () => `( ${list([])} )`,
     () => `p "$( ${list([])} )"`,
     () => `{ ${list([])}; } | ${choose.oneOf('cat', 'while read -r b; do p "$b"; done', '{ cat; false; }')}`,
@@ -189,8 +189,8 @@ function randomCommand(choose: Chooser, depth: number, jumps: readonly string[])
 /** Generates a random script, with which shell-subset.test.ts compares the simulated shell with bash. */
 export function shellScript(choose: Chooser): string {
   // bash 5.2 fails on some here-documents inside `$(...)`, so they occur only at the top level.
-  const hereDocument = `cat <<${choose.word(`END 'END' -END`)} | cat; echo next\n\t${parameter(choose)} "\\$a" '\\x' \\\nb\nEND\n`;
-  return `${prelude(choose)}${choose.maybe(hereDocument)}${choose.repeat(1, 3, () => randomCommand(choose, 2, []), '; ')}; p $? "$a" "$b" $n`;
+  const hereDocument = `cat <<${choose.word(`END 'END' -END`)} | cat; echo next\n\t${randomExpansion(choose)} "\\$a" '\\x' \\\nb\nEND\n`;
+  return `${randomPrelude(choose)}${choose.maybe(hereDocument)}${choose.repeat(1, 3, () => randomCommand(choose, 2, []), '; ')}; p $? "$a" "$b" $n`;
 }
 
 /**
@@ -206,6 +206,6 @@ export function mutatedShellScript(choose: Chooser): string {
       () => `${randomCondition(choose)}; p $?`,
     );
     const mutant = line.slice(0, 2) + choose.mutate(line.slice(2), tokens);
-    if (!/[<>`]|\$\((?!\()|[ "']\/|~\/|\$[$!0]|\$\{[$!0]/.test(mutant)) return prelude(choose) + mutant;
+    if (!/[<>`]|\$\((?!\()|[ "']\/|~\/|\$[$!0]|\$\{[$!0]/.test(mutant)) return randomPrelude(choose) + mutant;
   }
 }

@@ -28,7 +28,7 @@ export const randomInputName = (choose: Chooser): string => `in${choose.integer(
 export type RegexDialect = 'basic' | 'extended' | 'awk';
 
 /** With `repeatsGroups: false`, the groups can be used in a replacement. */
-export function regex(choose: Chooser, dialect: RegexDialect, { repeatsGroups = true } = {}): string {
+export function randomRegex(choose: Chooser, dialect: RegexDialect, { repeatsGroups = true } = {}): string {
   const escapeOperator = (text: string) => (dialect === 'basic' ? text.replace(/[(){}|+?]/g, '\\$&') : text);
   // Before 2023, mawk had no intervals.
   const repetition = () => escapeOperator(choose.word(dialect === 'awk' ? '* + ?' : '* * + ? {2} {1,} {0,2}'));

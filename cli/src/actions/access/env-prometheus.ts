@@ -3,7 +3,7 @@ import { targetsByJob } from '@kubelab/supervisor/containers';
 import { UsageError } from '@kubelab/terminal';
 import { requireCluster } from '../../cluster/running-cluster.js';
 import { locationOnHost } from '../../features/access/machine-paths.js';
-import { prometheusConfig } from '../../features/compose/prometheus-config.js';
+import { formatPrometheusConfig } from '../../features/compose/prometheus-config.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 /**
@@ -26,5 +26,5 @@ export async function printPrometheusConfig(host: CommandHost, dataDirectory: st
   const jobs = Object.fromEntries(
     Object.entries(targets).map(([job, groups]) => [job, { static_configs: groups }]),
   );
-  host.terminal.print(prometheusConfig({ comment, pki, jobs }).trimEnd());
+  host.terminal.print(formatPrometheusConfig({ comment, pki, jobs }).trimEnd());
 }

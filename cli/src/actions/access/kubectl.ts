@@ -68,7 +68,7 @@ export function runBuiltInKubectl(
   args: readonly string[],
 ): Promise<number> {
   const context = {
-    reach: (url = server.url) => createHttpsLink({ ...server, url }),
+    connectionTo: (url = server.url) => createHttpsLink({ ...server, url }),
     version: host.version,
     command: commandName(host) ?? 'kubelab',
     terminal: host.terminal,

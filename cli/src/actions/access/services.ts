@@ -29,22 +29,22 @@ export async function printServiceUrls(
   const clusterObjects = await readObjects(host, dataDirectory);
   const isRequested = ({ metadata }: KubeObject) =>
     (allNamespaces || metadata.namespace === namespace) && (name === undefined || metadata.name === name);
-  const requested = {
+  const requestedObjects = {
     services: clusterObjects.services.filter(isRequested),
     ingresses: clusterObjects.ingresses.filter(isRequested),
   };
   const ingressService = clusterObjects.services.find((service) => keyOf(service) === ingressServiceKey);
-  const urls = serviceUrls({ ...requested, ingressService, inContainers: clusterObjects.inContainers });
+  const urls = serviceUrls({ ...requestedObjects, ingressService, inContainers: clusterObjects.inContainers });
   const scopeText = allNamespaces ? 'any namespace' : `the namespace ${namespace}`;
-  const withoutEndpoints = requested.services.map(keyOf).filter((service) => clusterObjects.withoutEndpoints.includes(service));
+  const withoutEndpoints = requestedObjects.services.map(keyOf).filter((service) => clusterObjects.withoutEndpoints.includes(service));
   const warnings = formatEmptyServices(withoutEndpoints).map((line) => adaptQuotedCommands(host, dataDirectory, line));
   if (name !== undefined && urls.length === 0) {
     for (const line of warnings) host.terminal.progress(line);
-    if (requested.services.length > 0)
+    if (requestedObjects.services.length > 0)
       throw new UsageError(
         `the Service ${name} is only reachable inside the cluster; change its type to NodePort, or use 'kubectl port-forward'`,
       );
-    if (requested.ingresses.length > 0)
+    if (requestedObjects.ingresses.length > 0)
       throw new UsageError(
         `the Ingress ${name} has no address from the kubelab IngressClass; see 'kubectl describe ingress ${name}'`,
       );

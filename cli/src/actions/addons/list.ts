@@ -1,6 +1,6 @@
 import type { Client } from '@kubelab/client';
 import { columns } from '@kubelab/terminal';
-import { fetchExisting, podsOf, withApi } from '../../features/addons/api.js';
+import { fetchExisting, listAddonPods, withApi } from '../../features/addons/api.js';
 import { addonCatalogue, readAddonObjects } from '../../features/addons/catalogue.js';
 import { type AddonName, addonNames } from '../../features/addons/contract.js';
 import { belongsToAddon, isWorkload, stateOf } from '../../features/addons/state.js';
@@ -32,12 +32,12 @@ export function listAddons(host: CommandHost, dataDirectory: string, output: 'ta
 async function describeAddon({ world, root }: CommandHost, client: Client, name: AddonName) {
   const { description, ranWith = null } = addonCatalogue[name];
   const addonObjects = await readAddonObjects(world.disk, root, name);
-  const present = (await fetchExisting(client, addonObjects)).filter((object) => belongsToAddon(name, object));
+  const installedObjects = (await fetchExisting(client, addonObjects)).filter((object) => belongsToAddon(name, object));
   const containers = addonObjects.filter(isWorkload).flatMap(({ spec }) => spec?.template.spec?.containers ?? []);
   return {
     name,
     description,
-    ...stateOf({ addonObjects, present, pods: await podsOf(client, name) }),
+    ...stateOf({ addonObjects, installedObjects, pods: await listAddonPods(client, name) }),
     images: containers.map(({ image }) => image),
     everRun: ranWith !== null,
     ranWith,

@@ -11,7 +11,7 @@ import {
   resolveBackupPath,
   listVolumes,
   openSnapshot,
-  respondingNodes,
+  findRespondingNodes,
 } from '../../features/backup/sources.js';
 import { VolumeSaver } from '../../features/backup/volume-saver.js';
 import type { CommandHost } from '../../host/command-host.js';
@@ -72,10 +72,10 @@ async function save(
   const volumesToSave = options.volumes ? allVolumes : [];
   const saver = new VolumeSaver({
     nodes: instanceNames(knownCluster.cluster, 'kubelet'),
-    respondingNodes: volumesToSave.length === 0 ? [] : await respondingNodes(source),
+    respondingNodes: volumesToSave.length === 0 ? [] : await findRespondingNodes(source),
     isFolderShared: knownCluster.cluster.containers !== true,
     read: (node, head) => caller.download(node, volumeMethods.read, head),
-    present: () => listVolumes(source, { member: options.member, revision: 0 }),
+    listVolumes: () => listVolumes(source, { member: options.member, revision: 0 }),
   });
   const created = new Date(world.clock.nowMs()).toISOString();
   const manifest = { version: host.version, created, withVolumes: options.volumes };

@@ -1,7 +1,7 @@
 import { ApiError, type Pod, podKind } from '@kubelab/api';
 import { readableYaml } from '@kubelab/api/readable-yaml';
 import { UsageError } from '@kubelab/terminal';
-import { requireKind, withApi } from '../../features/by-hand/observe.js';
+import { requireRunningKind, withApi } from '../../features/by-hand/observe.js';
 import { firstNode } from '../../features/by-hand/plan.js';
 import type { CommandHost } from '../../host/command-host.js';
 
@@ -10,7 +10,7 @@ import type { CommandHost } from '../../host/command-host.js';
  * unscheduled pod, so that the user can schedule the pod manually.
  */
 export async function printBinding(host: CommandHost, directory: string): Promise<void> {
-  const cluster = await requireKind(host, directory, 'apiserver');
+  const cluster = await requireRunningKind(host, directory, 'apiserver');
   const { items } = await withApi(host, cluster, (client) =>
     client.for<Pod>(podKind).list({ namespace: 'default' }),
   ).catch((error: unknown) => {

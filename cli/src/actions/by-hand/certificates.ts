@@ -12,7 +12,7 @@ import { DiskError } from '@kubelab/world';
 import { changeCluster, readByHandCluster } from '../../features/by-hand/folder.js';
 import { findTakenPort } from '../../features/by-hand/observe.js';
 import { withAllComponents, emptyCluster, possibleInstances, shortPath } from '../../features/by-hand/plan.js';
-import { portForNewCluster } from '../../features/lifecycle/named-clusters.js';
+import { chooseNewClusterPort } from '../../features/lifecycle/named-clusters.js';
 import { isPortInUse } from '../../features/machine/port.adapter.js';
 import { requireUsableOptions } from '../../features/machine/preflight.js';
 import { hasNodeAddresses } from '../../features/machine/system.js';
@@ -29,7 +29,7 @@ export async function createCertificates(host: CommandHost, directory: string, p
       `this cluster already uses port ${existingCluster.port}, which determines its addresses; run 'kubelab down --wipe' to start over`,
     );
   const cluster =
-    existingCluster ?? (await createClusterDirectory(host, emptyCluster(port ?? (await portForNewCluster(host)), directory)));
+    existingCluster ?? (await createClusterDirectory(host, emptyCluster(port ?? (await chooseNewClusterPort(host)), directory)));
   const { pki } = clusterPaths(directory);
   const certificateRequests = certificateRequestsOf(withAllComponents(cluster));
   await ensurePki(host.world, pki, certificateRequests).catch((error: Error) => {
@@ -54,8 +54,8 @@ async function createClusterDirectory(host: CommandHost, cluster: ClusterOptions
       '\'kubelab by-hand\' needs Linux; on other systems, see "Only Docker" in docs/start/by-hand.md',
     );
   // Requires an empty folder, because `down --wipe` deletes all of it. A failed attempt may have left `logs`.
-  const present = (await world.disk.exists(dataDirectory)) ? await world.disk.list(dataDirectory) : [];
-  if (present.some((name) => name !== 'logs'))
+  const existingFiles = (await world.disk.exists(dataDirectory)) ? await world.disk.list(dataDirectory) : [];
+  if (existingFiles.some((name) => name !== 'logs'))
     throw new UsageError(
       `${dataDirectory} contains other files; choose a new directory with --name or --data`,
     );

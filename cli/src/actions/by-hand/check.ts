@@ -1,10 +1,10 @@
 import { columns, styled } from '@kubelab/terminal';
 import type { ComponentFacts } from '../../features/by-hand/contract.js';
-import { requireByHand } from '../../features/by-hand/folder.js';
+import { requireByHandCluster } from '../../features/by-hand/folder.js';
 import { observeCluster } from '../../features/by-hand/observe.js';
 import { firstNode } from '../../features/by-hand/plan.js';
-import { problemsOf } from '../../features/by-hand/problems.js';
-import { progressOf } from '../../features/by-hand/steps.js';
+import { findProblems } from '../../features/by-hand/problems.js';
+import { findTutorialProgress } from '../../features/by-hand/steps.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { printHint } from './hint.js';
 
@@ -14,23 +14,23 @@ import { printHint } from './hint.js';
  */
 export async function check(host: CommandHost, directory: string): Promise<number> {
   const { terminal } = host;
-  const cluster = await requireByHand(host, directory);
+  const cluster = await requireByHandCluster(host, directory);
   const facts = await observeCluster(host, cluster);
-  const rows = facts.components.filter(({ isAdded, pid }) => isAdded || pid !== undefined).map(rowOf);
+  const rows = facts.components.filter(({ isAdded, pid }) => isAdded || pid !== undefined).map(toTableRow);
   if (rows.length > 0 && facts.adminCertDefect === undefined)
     for (const line of columns([['NAME', 'STATE', 'ROLE', 'PID', 'RESTARTED BY'], ...rows]))
       terminal.print(line);
-  const problems = problemsOf(facts);
+  const problems = findProblems(facts);
   for (const problem of problems)
     printHint(host, cluster, `${styled(terminal, 'red', 'problem:')} ${problem}`);
   if (problems.length > 0) return 1;
-  const { nextStep } = progressOf(facts);
+  const { nextStep } = findTutorialProgress(facts);
   const nextStepHint = nextStep === undefined ? '' : ` Next is step ${nextStep.number} (${nextStep.title}): '${nextStep.command}'`;
   printHint(host, cluster, `${styled(terminal, 'green', 'All is well.')}${nextStepHint}`);
   return 0;
 }
 
-function rowOf({ name, pid, status, isStatic }: ComponentFacts): string[] {
+function toTableRow({ name, pid, status, isStatic }: ComponentFacts): string[] {
   const runningState = status === undefined ? 'silent' : status.ready ? 'ready' : 'not ready';
   const state = pid === undefined ? 'down' : runningState;
   return [name, state, status?.role ?? '-', String(pid ?? '-'), isStatic ? firstNode : 'nobody'];

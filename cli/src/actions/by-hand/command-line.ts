@@ -1,7 +1,7 @@
 // Formats a component's command line for the `kubelab by-hand` tutorial.
 
 import { shellQuote, styled, type Terminal } from '@kubelab/terminal';
-import { type Instance, programOf } from '@kubelab/topology';
+import { type Instance, programPathOf } from '@kubelab/topology';
 import { type Flag, formatFlag } from '../../features/by-hand/plan.js';
 import type { CommandHost } from '../../host/command-host.js';
 
@@ -20,7 +20,7 @@ export async function readFlagDescriptions(
 ): Promise<Map<string, string>> {
   const { stdout } = await host.world.processes.run({
     command: host.node,
-    args: [programOf(description.kind), '--help'],
+    args: [programPathOf(description.kind), '--help'],
     env: host.childEnv,
     workingDirectory: host.root,
     timeoutMs: helpTimeoutMs,
@@ -42,7 +42,7 @@ export function formatAnnotatedCommand(
   const flagTexts = flags.map(formatFlag);
   const width = Math.max(...flagTexts.map(({ length }) => length).filter((length) => length <= columnWidthMax));
   return [
-    `node ${programOf(description.kind)}`,
+    `node ${programPathOf(description.kind)}`,
     ...flags.map(
       (flag) =>
         `  ${formatFlag(flag).padEnd(width)}  ${styled(terminal, 'dim', `# ${descriptions.get(flag[0]) ?? ''}`)}`,
@@ -53,7 +53,7 @@ export function formatAnnotatedCommand(
 /** Returns the lines of a command that can be pasted into a shell in any working directory. */
 export function formatShellCommand(root: string, { description }: Instance, flags: readonly Flag[]): string[] {
   const lines = [
-    `cd ${shellQuote(root)} && node ${programOf(description.kind)}`,
+    `cd ${shellQuote(root)} && node ${programPathOf(description.kind)}`,
     ...flags.map((flag) => `  ${shellQuote(formatFlag(flag))}`),
   ];
   return lines.map((line, index) => (index === lines.length - 1 ? line : `${line} \\`));

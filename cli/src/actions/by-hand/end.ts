@@ -1,5 +1,5 @@
 import { UsageError } from '@kubelab/terminal';
-import { requireByHand } from '../../features/by-hand/folder.js';
+import { requireByHandCluster } from '../../features/by-hand/folder.js';
 import { firstNode, manifestPath, requireInstance, shortPath } from '../../features/by-hand/plan.js';
 import { findComponentProcesses } from '../../features/by-hand/processes.adapter.js';
 import { stopGraceMs, terminateProcess } from '../../features/by-hand/stop.js';
@@ -15,7 +15,7 @@ export async function killOrStop(
   action: 'kill' | 'stop',
   componentNames: readonly string[],
 ): Promise<void> {
-  const cluster = await requireByHand(host, directory);
+  const cluster = await requireByHandCluster(host, directory);
   for (const name of componentNames) requireInstance(cluster, name);
   const runningProcesses = (await findComponentProcesses(directory)).filter(({ name }) => componentNames.includes(name));
   const staticPodProcess = runningProcesses.find(({ isInPod }) => isInPod);

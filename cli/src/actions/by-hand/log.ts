@@ -1,6 +1,6 @@
 import { formatLogLine } from '@kubelab/telemetry';
 import { UsageError } from '@kubelab/terminal';
-import { readLines, logPaths, requireByHand } from '../../features/by-hand/folder.js';
+import { readLines, logPaths, requireByHandCluster } from '../../features/by-hand/folder.js';
 import { firstNode, manifestPath, requireInstance, shortPath } from '../../features/by-hand/plan.js';
 import type { CommandHost } from '../../host/command-host.js';
 
@@ -9,7 +9,7 @@ import type { CommandHost } from '../../host/command-host.js';
  * stdout and stderr.
  */
 export async function printLog(host: CommandHost, directory: string, name: string, tail: number): Promise<void> {
-  const cluster = await requireByHand(host, directory);
+  const cluster = await requireByHandCluster(host, directory);
   requireInstance(cluster, name);
   if (await host.world.disk.exists(manifestPath(cluster, name)))
     throw new UsageError(

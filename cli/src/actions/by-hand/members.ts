@@ -9,7 +9,7 @@ import { UsageError } from '@kubelab/terminal';
 import type { Instance } from '@kubelab/topology';
 import { WireError } from '@kubelab/wire';
 import { changeCluster } from '../../features/by-hand/folder.js';
-import { loadAdminTls, observeMachine, requireKind } from '../../features/by-hand/observe.js';
+import { loadAdminTls, observeMachine, requireRunningKind } from '../../features/by-hand/observe.js';
 import { isAdded, requireInstance, withInstance } from '../../features/by-hand/plan.js';
 import { factsOf } from '../../features/by-hand/problems.js';
 import { startCommand } from '../../features/by-hand/steps.js';
@@ -28,7 +28,7 @@ const retryMs = 200;
  * are safe to repeat, even after an interruption.
  */
 export async function addLearner(host: CommandHost, directory: string, name: string): Promise<void> {
-  const originalCluster = await requireKind(host, directory, 'etcd-raft');
+  const originalCluster = await requireRunningKind(host, directory, 'etcd-raft');
   const member = requireMember(originalCluster, name);
   const learner = (await observeMachine(host, originalCluster)).components.find(({ isLearner }) => isLearner);
   if (learner !== undefined && learner.name !== name)
@@ -41,9 +41,9 @@ export async function addLearner(host: CommandHost, directory: string, name: str
   const newMemberSpecs = components(withJoiningMember(originalCluster)).filter((spec) => spec.name === name);
   await changeMembers(host, originalCluster, async (membersApi) => {
     // A member that is not in cluster.json yet is listed by its URL instead of its name.
-    const present = (await membersApi.list()).map((listedMember) => listedMember.name);
+    const memberNames = (await membersApi.list()).map((listedMember) => listedMember.name);
     for (const spec of newMemberSpecs)
-      if (!present.includes(name) && !present.includes(`https://${addressText(spec.listen)}`))
+      if (!memberNames.includes(name) && !memberNames.includes(`https://${addressText(spec.listen)}`))
         await membersApi.addLearner(spec);
   });
   await changeCluster(host, directory, withJoiningMember);
@@ -55,7 +55,7 @@ export async function addLearner(host: CommandHost, directory: string, name: str
 }
 
 export async function promote(host: CommandHost, directory: string, name: string): Promise<void> {
-  const cluster = await requireKind(host, directory, 'etcd-raft');
+  const cluster = await requireRunningKind(host, directory, 'etcd-raft');
   requireMember(cluster, name);
   const facts = factsOf(await observeMachine(host, cluster), name);
   if (!facts.isAdded) throw new UsageError(`${name} is not a learner: 'kubelab by-hand add-learner ${name}'`);

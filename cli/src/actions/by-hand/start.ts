@@ -1,9 +1,9 @@
 import { addressText, type ClusterOptions, kubectlAddress } from '@kubelab/supervisor/cluster';
 import { environmentOf } from '@kubelab/supervisor/processes';
 import { styled, UsageError } from '@kubelab/terminal';
-import { type Instance, programOf } from '@kubelab/topology';
+import { type Instance, programPathOf } from '@kubelab/topology';
 import type { ClusterFacts } from '../../features/by-hand/contract.js';
-import { changeCluster, readLines, logPaths, requireByHand } from '../../features/by-hand/folder.js';
+import { changeCluster, readLines, logPaths, requireByHandCluster } from '../../features/by-hand/folder.js';
 import { observeMachine, queryInstance } from '../../features/by-hand/observe.js';
 import {
   type Flag,
@@ -14,13 +14,13 @@ import {
   shortPath,
   withInstance,
 } from '../../features/by-hand/plan.js';
-import { factsOf, quorumProblem, startProblem } from '../../features/by-hand/problems.js';
+import { factsOf, findQuorumProblem, startProblem } from '../../features/by-hand/problems.js';
 import { startCommand } from '../../features/by-hand/steps.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { formatAnnotatedCommand, readFlagDescriptions, formatShellCommand } from './command-line.js';
 import { printHint } from './hint.js';
 
-const readyMsMax = 120_000;
+const readyTimeoutMs = 120_000;
 const requestTimeoutMs = 2_000;
 const pollMs = 100;
 
@@ -29,14 +29,14 @@ const pollMs = 100;
  * outlives this command.
  */
 export async function start(host: CommandHost, directory: string, componentNames: readonly string[]): Promise<void> {
-  const cluster = await requireByHand(host, directory);
+  const cluster = await requireByHandCluster(host, directory);
   for (const instance of componentNames.map((name) => requireInstance(cluster, name)))
-    await startComponent(host, await requireByHand(host, directory), instance);
+    await startComponent(host, await requireByHandCluster(host, directory), instance);
 }
 
 /** Adds the component to the cluster, and prints the command that starts it. */
 export async function printStartCommand(host: CommandHost, directory: string, name: string): Promise<void> {
-  const originalCluster = await requireByHand(host, directory);
+  const originalCluster = await requireByHandCluster(host, directory);
   const instance = requireInstance(originalCluster, name);
   const facts = await observeMachine(host, originalCluster);
   const { flags } = await registerComponent(host, originalCluster, instance, facts);
@@ -54,7 +54,7 @@ async function registerComponent(
   const problem = startProblem(facts, factsOf(facts, instance.name));
   if (problem !== undefined) throw new UsageError(problem);
   const cluster = await changeCluster(host, originalCluster.dataDirectory, (latestCluster) => withInstance(latestCluster, instance));
-  const flags = buildComponentFlags(cluster, instance, { root: host.root, pageHost: host.env.KUBELAB_PAGE_HOST });
+  const flags = buildComponentFlags(cluster, instance, { root: host.root, dashboardHost: host.env.KUBELAB_PAGE_HOST });
   return { cluster, flags };
 }
 
@@ -77,7 +77,7 @@ async function startComponent(host: CommandHost, originalCluster: ClusterOptions
   await world.disk.remove(paths.errors);
   const child = await world.processes.spawn({
     command: host.node,
-    args: [programOf(description.kind), ...flags.map(formatFlag)],
+    args: [programPathOf(description.kind), ...flags.map(formatFlag)],
     env: environmentOf(description.kind, host.childEnv),
     workingDirectory: host.root,
     outputPath: paths.errors,
@@ -94,10 +94,10 @@ async function startComponent(host: CommandHost, originalCluster: ClusterOptions
       terminal.print(line);
   }
   const quorumLoss =
-    description.kind === 'etcd-raft' ? quorumProblem(await observeMachine(host, cluster)) : undefined;
+    description.kind === 'etcd-raft' ? findQuorumProblem(await observeMachine(host, cluster)) : undefined;
   const role = await untilReady(host, cluster, instance, {
     hasExited: () => hasExited,
-    responseIsEnough: quorumLoss !== undefined,
+    acceptsNotReady: quorumLoss !== undefined,
   });
   if (quorumLoss !== undefined)
     return printHint(host, cluster, `${name} is running (pid ${child.pid}), but ${quorumLoss}`);
@@ -114,15 +114,15 @@ export async function untilReady(
   instance: Instance,
   {
     hasExited = () => false,
-    responseIsEnough = false,
-  }: { hasExited?: () => boolean; responseIsEnough?: boolean } = {},
+    acceptsNotReady = false,
+  }: { hasExited?: () => boolean; acceptsNotReady?: boolean } = {},
 ): Promise<string> {
   const { clock, timers } = host.world;
   const { name } = instance;
-  const deadlineAtMs = clock.monotonicMs() + readyMsMax;
+  const deadlineAtMs = clock.monotonicMs() + readyTimeoutMs;
   while (clock.monotonicMs() < deadlineAtMs) {
     const response = await queryInstance(host, cluster, instance, requestTimeoutMs);
-    if (response !== undefined && (response.ready || responseIsEnough)) return response.role;
+    if (response !== undefined && (response.ready || acceptsNotReady)) return response.role;
     if (hasExited()) {
       const [reason = 'it printed no error'] = await readLines(host, logPaths(cluster, name).errors);
       throw new UsageError(`${name} exited: ${reason}`);
@@ -130,6 +130,6 @@ export async function untilReady(
     await timers.sleep(pollMs);
   }
   throw new UsageError(
-    `${name} is not ready after ${readyMsMax / 1000} s; run 'kubelab by-hand check' to find the cause`,
+    `${name} is not ready after ${readyTimeoutMs / 1000} s; run 'kubelab by-hand check' to find the cause`,
   );
 }

@@ -3,7 +3,7 @@ import { readableYaml } from '@kubelab/api/readable-yaml';
 import type { ClusterOptions } from '@kubelab/supervisor/cluster';
 import { styled, UsageError } from '@kubelab/terminal';
 import { flagsOf, type Instance } from '@kubelab/topology';
-import { requireByHand } from '../../features/by-hand/folder.js';
+import { requireByHandCluster } from '../../features/by-hand/folder.js';
 import { observeMachine } from '../../features/by-hand/observe.js';
 import {
   addedInstances,
@@ -32,7 +32,7 @@ export function staticPodOf(cluster: ClusterOptions, instance: Instance): Pod {
   const { name, description } = instance;
   const layout = layoutOf(cluster);
   const dataFolder = description.container.hasDataVolume ? { data: layout.dataDirectory(instance) } : {};
-  const folders = Object.entries({ pki: layout.pki, ...dataFolder });
+  const folders = Object.entries({ pki: layout.pkiDirectory, ...dataFolder });
   // Escapes `$`, because the kubelet would expand `$(NAME)` in an argument.
   const args = flagsOf(layout, instance).map((flag) => formatFlag(flag).split('$').join('$$'));
   const volumeMounts = folders.map(([volume, mountPath]) => ({ name: volume, mountPath }));
@@ -67,7 +67,7 @@ export async function convertToStaticPods(
   componentNames: readonly string[] | 'all',
 ): Promise<void> {
   const { world, terminal } = host;
-  const cluster = await requireByHand(host, directory);
+  const cluster = await requireByHandCluster(host, directory);
   const instances =
     componentNames === 'all'
       ? addedInstances(cluster).filter(({ description }) => controlPlaneKinds.includes(description.kind))

@@ -4,13 +4,13 @@
 import { connectStore, prefixEnd, type Store, StoreError } from '@kubelab/store';
 import { addressesOf } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
-import { loadAdminTls, requireKind } from '../../features/by-hand/observe.js';
+import { loadAdminTls, requireRunningKind } from '../../features/by-hand/observe.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 const keysMax = 2_000;
 
 async function withStore<T>(host: CommandHost, directory: string, work: (store: Store) => Promise<T>) {
-  const cluster = await requireKind(host, directory, 'etcd-raft');
+  const cluster = await requireRunningKind(host, directory, 'etcd-raft');
   const addresses = addressesOf(cluster, 'etcd-raft');
   const store = connectStore(host.wireContext('kubelab'), {
     addresses,

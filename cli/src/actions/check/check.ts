@@ -2,7 +2,7 @@ import { components, supervisorAddress } from '@kubelab/supervisor/cluster';
 import { connectSupervisor } from '@kubelab/supervisor/control';
 import { requireCluster } from '../../cluster/running-cluster.js';
 import { formatCheckReport } from '../../features/check/metrics.js';
-import { ConsistencyCheck, type CheckRequest, requireReady } from '../../features/check/run.js';
+import { ConsistencyCheck, type CheckRequest, requireMembersReady } from '../../features/check/run.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 /**
@@ -31,7 +31,7 @@ export async function check(
     return whenFinished;
   });
   try {
-    await requireReady(supervisor);
+    await requireMembersReady(supervisor);
     const seed = request.seed ?? host.world.random.int(2 ** 31);
     const report = await new ConsistencyCheck({
       host,

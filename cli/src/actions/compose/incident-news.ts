@@ -19,20 +19,20 @@ const settleMs = 10_000;
  * How many printed lines are remembered for deduplication. Older lines are forgotten, and could be printed
  * again.
  */
-const reportedMax = 2_000;
+const printedKeysMax = 2_000;
 
 /**
  * Converts polled incident summaries into lines for the `docker compose up` output, omitting lines that were
  * already returned.
  */
 export class IncidentUpdates {
-  readonly #reported = new Set<string>();
+  readonly #printedKeys = new Set<string>();
 
   takeNewLines({ id, title, state, effect, remedies = [] }: IncidentSummary): string[] {
     // The impact text keeps changing, so it is printed only when the state or the number of outages changes.
-    const phase = `${id}/${state}/${effect?.noWrites.length}/${effect?.services.length}`;
-    const isNewPhase = !this.#reported.has(phase);
-    this.#reported.add(phase);
+    const phaseKey = `${id}/${state}/${effect?.noWrites.length}/${effect?.services.length}`;
+    const isNewPhase = !this.#printedKeys.has(phaseKey);
+    this.#printedKeys.add(phaseKey);
     const impactLines =
       state === 'ongoing' || !isNewPhase
         ? []
@@ -40,9 +40,9 @@ export class IncidentUpdates {
     const resolutionLines = state === 'resolved' ? [`Resolved. './kubelab incidents ${id}' shows the report.`] : [];
     const lines = [effect?.failure ?? title, ...impactLines, ...remedies, ...resolutionLines]
       .map((text) => `Incident ${id}: ${printable(text)}`)
-      .filter((line) => !this.#reported.has(deduplicationKey(line)));
-    for (const line of lines) this.#reported.add(deduplicationKey(line));
-    for (const key of this.#reported) if (this.#reported.size > reportedMax) this.#reported.delete(key);
+      .filter((line) => !this.#printedKeys.has(deduplicationKey(line)));
+    for (const line of lines) this.#printedKeys.add(deduplicationKey(line));
+    for (const key of this.#printedKeys) if (this.#printedKeys.size > printedKeysMax) this.#printedKeys.delete(key);
     return lines;
   }
 }

@@ -61,7 +61,7 @@ export async function superviseContainers(
   const mountedIdentities = await world.disk.list(identities);
   let reconfigurer: Reconfigurer | undefined;
   const currentCluster = () => reconfigurer?.cluster ?? cluster;
-  const reissue = async (name: string) => {
+  const reissueCertificate = async (name: string) => {
     await renewContainerCertificate(world, currentCluster(), { name, net });
     const folders = { from: clusterPaths(dataDirectory).pki, to: `${identities}/${name}` };
     await copyKeys(world, [`${name}.crt`, `${name}.key`], folders);
@@ -76,13 +76,13 @@ export async function superviseContainers(
     api: apiUrl(cluster),
     hasAddressChanged: (name) => hasAddressChanged(net, name),
     lacksContainer,
-    reissue,
+    reissueCertificate,
     setVersion: async (kubernetesVersion) => {
       await storeChange({ context, net, identities }, currentCluster(), { kubernetesVersion });
     },
     startReconfigurer: async (containers) => {
       if (!reshapes) return undefined;
-      const driver = createContainerDriver({ context, tls, reissue, containers, net, identities });
+      const driver = createContainerDriver({ context, tls, reissueCertificate, containers, net, identities });
       // Distributes the keys again: the previous supervisor container may have lacked a new instance's
       // volume.
       if (await isReconfigured(world, dataDirectory)) await driver.apply(cluster);
@@ -128,8 +128,8 @@ async function startTimeMs(
 ) {
   const { startedAtMs = supervisorStartMs, dataDirectory } = cluster;
   const markerPath = `${dataDirectory}/reported-start`;
-  const reported = (await disk.exists(markerPath)) ? new TextDecoder().decode(await disk.readFile(markerPath)) : '';
-  if (reported === String(startedAtMs) || supervisorStartMs - startedAtMs > setUpAgeMsMax)
+  const reportedStart = (await disk.exists(markerPath)) ? new TextDecoder().decode(await disk.readFile(markerPath)) : '';
+  if (reportedStart === String(startedAtMs) || supervisorStartMs - startedAtMs > setUpAgeMsMax)
     return supervisorStartMs;
   await disk.writeFileAtomic(markerPath, String(startedAtMs));
   return startedAtMs;

@@ -27,7 +27,7 @@ export function sourcePath(host: CommandHost, path: string): string {
   return path === '-' ? path : host.resolvePath(path);
 }
 
-export async function planSource(
+export async function derivePlanSource(
   host: CommandHost,
   flags: AppFlags,
   renderer: Renderer,
@@ -55,7 +55,7 @@ export async function planSource(
 export async function writePlan(host: CommandHost, flags: AppFlags, command: string): Promise<number> {
   const { disk } = host.world;
   const renderer = createRenderer(host, flags.kubernetesVersion);
-  const source = await planSource(host, flags, renderer);
+  const source = await derivePlanSource(host, flags, renderer);
   await readFailoverTest(disk, source, { renderer });
   if (flags.plan === '-') {
     for (const line of source.text.trimEnd().split('\n')) host.terminal.print(line);

@@ -13,7 +13,7 @@ import { reportLines } from '../../features/failover/report/text.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { diskErrorText } from '../../host/disk-error.js';
 import { invokedCommand } from '../../host/invoked-command.js';
-import { type AppFlags, planSource } from './app.js';
+import { type AppFlags, derivePlanSource } from './app.js';
 
 export interface FailoverFlags extends AppFlags {
   /** The path of the scenario file. Undefined when `--app` is used. */
@@ -42,7 +42,7 @@ export async function readSource(
   renderer: Renderer,
 ): Promise<TestSource> {
   if (flags.scenario === undefined) {
-    const source = await planSource(host, flags, renderer);
+    const source = await derivePlanSource(host, flags, renderer);
     host.terminal.progress('Plan (to edit it, save it with --plan FILE):');
     for (const line of source.text.split('\n')) host.terminal.progress(line && `  ${redactFreeText(line)}`);
     return source;

@@ -3,7 +3,7 @@ import { waitForAbort } from '@kubelab/world';
 import { withOverrides } from '../../features/failover/cluster/config.js';
 import { exitCodes, type FailoverTest } from '../../features/failover/contract.js';
 import { readFailoverTest } from '../../features/failover/file/read.js';
-import { preparesImages } from '../../features/failover/install/image-preparation.adapter.js';
+import { canPrepareImages } from '../../features/failover/install/image-preparation.adapter.js';
 import { createRenderer } from '../../features/failover/install/renderer.js';
 import { TemporaryCluster } from '../../features/failover/run/temporary-cluster.adapter.js';
 import { TestRun } from '../../features/failover/run/test-run.js';
@@ -68,7 +68,7 @@ export async function testInNewCluster(host: CommandHost, flags: NewClusterFlags
       progress,
       command,
       isTemporary: true,
-      hasLocalImages: preparesImages(test),
+      hasLocalImages: canPrepareImages(test),
       triesFixes: flags.tryFixes,
     });
     signal.addEventListener('abort', () => progress('interrupted; the cleanup takes a few seconds'));

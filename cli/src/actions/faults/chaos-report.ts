@@ -22,7 +22,7 @@ export async function chaosReport(
   dataDirectory: string,
   options: ReportOptions,
 ): Promise<void> {
-  const print = (report: FailoverReport | KillReport, lines: readonly string[]) => {
+  const printReport = (report: FailoverReport | KillReport, lines: readonly string[]) => {
     if (options.output === 'json') host.terminal.print(JSON.stringify(report, null, 2));
     else
       for (const line of formatFaultReport(lines))
@@ -34,7 +34,7 @@ export async function chaosReport(
     const latestFault = faults.findLast(({ state }) => state !== 'failed');
     if (options.id === undefined && options.engine === undefined) {
       const killReport = await findKillReportAfter(host, dataDirectory, latestFault?.injectedAtMs ?? 0);
-      if (killReport !== undefined) return print(killReport, killReport.text);
+      if (killReport !== undefined) return printReport(killReport, killReport.text);
     }
     const id = options.id ?? latestFault?.id;
     if (id === undefined)
@@ -52,7 +52,7 @@ export async function chaosReport(
       }
       const { injectedAtMs } = record;
       const [headline, ...detailLines] = report.text;
-      return print({ ...report, injectedAtMs }, [
+      return printReport({ ...report, injectedAtMs }, [
         `${headline} (fault ${id}, ${dateText(injectedAtMs)})`,
         ...detailLines,
       ]);

@@ -30,9 +30,9 @@ export function verdict(host: CommandHost, dataDirectory: string, options: Verdi
     const method =
       action === 'start' ? liveMethods.start : action === 'stop' ? liveMethods.stop : liveMethods.status;
     const head = clients === undefined ? {} : { clients };
-    let report = reportOf((await client.request(method, { head, payload: noBytes }, { deadlineMs })).head);
+    let report = parseVerdictReport((await client.request(method, { head, payload: noBytes }, { deadlineMs })).head);
     if (options.follow && action !== 'stop') report = await followVerdict(host, client, options, report);
-    else print(host.terminal, report, options.output);
+    else printVerdict(host.terminal, report, options.output);
     await writeCounterexampleDiagram(host, report, options.picture);
     if (report.state === 'violated') return 1;
     return report.state === 'undecided' ? 2 : 0;
@@ -73,7 +73,7 @@ async function followVerdict(
   };
   try {
     for await (const { head } of stream) {
-      latestReport = reportOf(head);
+      latestReport = parseVerdictReport(head);
       show(latestReport);
       if (latestReport.state === 'violated') break;
     }
@@ -82,14 +82,14 @@ async function followVerdict(
     if (!isInterrupted || !(error instanceof WireError)) throw error;
   }
   liveLine.clear();
-  if (options.output === 'text') print(host.terminal, latestReport, 'text');
+  if (options.output === 'text') printVerdict(host.terminal, latestReport, 'text');
   if (isInterrupted && latestReport.state !== 'off') terminal.progress(stillRunningNotice);
   return latestReport;
 }
 
 const stillRunningNotice = "the checks continue in the background; stop them with 'kubelab verdict stop'";
 
-function print(terminal: Terminal, report: VerdictReport, output: 'text' | 'json'): void {
+function printVerdict(terminal: Terminal, report: VerdictReport, output: 'text' | 'json'): void {
   if (output === 'json') terminal.print(JSON.stringify(report, null, 2));
   else for (const line of formatVerdict(terminal, report)) terminal.print(line);
   if (output === 'text' && report.state === 'off')
@@ -168,7 +168,7 @@ export function formatFaultReport(text: readonly string[]): string[] {
   return [headline, ...detailLines.map((line) => `  ${line}`)];
 }
 
-export function reportOf(head: unknown): VerdictReport {
+export function parseVerdictReport(head: unknown): VerdictReport {
   if (isVerdictReport(head)) return head;
   throw new Error('chaos-0 sent a malformed verdict');
 }

@@ -12,10 +12,10 @@ import { shadowsPulledImage, withImages } from '../../features/images/image-acce
 import type { CommandHost } from '../../host/command-host.js';
 import { commandName } from '../../host/invoked-command.js';
 
-const progressMs = 1_000;
+const progressIntervalMs = 1_000;
 
 const formatMB = (bytes: number): string => `${(bytes / 1_000_000).toFixed(1)} MB`;
-const progressOf = ({ doneBytes, totalBytes }: PullProgress): string =>
+const formatProgress = ({ doneBytes, totalBytes }: PullProgress): string =>
   totalBytes === 0 ? 'contacting the registry' : `${formatMB(doneBytes)} of ${formatMB(totalBytes)}`;
 
 /** Lists the images that were loaded or pulled into the cluster's image store, and the pulls in progress. */
@@ -37,7 +37,7 @@ export async function listImages(
       .replace(/:[^:/]*$/, '');
     return [repository, tag, manifest.digest.slice(7, 19), formatMB(sizeBytes), source];
   });
-  const pullRows = pulls.map((pull) => [familiarName(pull.name), '', '', progressOf(pull), 'in progress']);
+  const pullRows = pulls.map((pull) => [familiarName(pull.name), '', '', formatProgress(pull), 'in progress']);
   const [headerLine = '', ...lines] = columns([
     ['REPOSITORY', 'TAG', 'DIGEST', 'SIZE', 'FROM'],
     ...rows,
@@ -72,7 +72,7 @@ export async function pullImageByName(host: CommandHost, dataDirectory: string, 
     let showing = Promise.resolve();
     const timer = world.timers.setInterval(() => {
       showing = showProgress(images, progressLine);
-    }, progressMs);
+    }, progressIntervalMs);
     try {
       return await images.pull(reference, await readRegistryCredentials(host, parseReference(reference)));
     } finally {
@@ -93,7 +93,7 @@ async function showProgress(images: ImageManager, progressLine: LiveLine): Promi
   // Errors are ignored here, because the command itself reports them.
   const { pulls } = await images.list().catch(() => ({ pulls: [] }));
   if (pulls.length > 0)
-    progressLine.show(pulls.map((pull) => `${familiarName(pull.name)}: ${progressOf(pull)}`).join(', '));
+    progressLine.show(pulls.map((pull) => `${familiarName(pull.name)}: ${formatProgress(pull)}`).join(', '));
 }
 
 /** Removes images. Running containers are not affected. */
@@ -102,6 +102,6 @@ export async function removeImages(
   dataDirectory: string,
   imageNames: readonly string[],
 ): Promise<void> {
-  const removed = await withImages(host, dataDirectory, (images) => images.remove(imageNames));
-  for (const name of removed) host.terminal.print(`Removed image: ${familiarName(name)}`);
+  const removedNames = await withImages(host, dataDirectory, (images) => images.remove(imageNames));
+  for (const name of removedNames) host.terminal.print(`Removed image: ${familiarName(name)}`);
 }

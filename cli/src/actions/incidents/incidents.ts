@@ -41,7 +41,7 @@ export async function incidents(
   const savePath = options.save === undefined ? undefined : host.resolvePath(options.save);
   if (savePath !== undefined && !(await host.world.disk.exists(dirname(savePath))))
     throw new UsageError(`cannot save ${savePath}: there is no folder ${dirname(savePath)}`);
-  const print = async (history: HistoryClient): Promise<void> => {
+  const queryAndPrint = async (history: HistoryClient): Promise<void> => {
     if (id === undefined && !follow) return listIncidents(host, history, output);
     const initialIncident = await history.query<Incident>('incident', {
       id: id ?? (await waitForIncident(host, history)),
@@ -69,7 +69,7 @@ export async function incidents(
       : [titleLine(terminal, incident), ...summary, '', ...timelineLines(terminal, incident, { all })];
     for (const line of [...report, '', ...closingLines(terminal, incident, formatCommand)]) terminal.print(line);
   };
-  await withHistory(host, dataDirectory, print, waitWhileBusy);
+  await withHistory(host, dataDirectory, queryAndPrint, waitWhileBusy);
 }
 
 /**

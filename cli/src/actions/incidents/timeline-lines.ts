@@ -19,7 +19,7 @@ import {
   isFailure,
   mainRows,
   paddedPeriod,
-  podLogMs,
+  podLogLookbackMs,
   podOf,
   recoveryRow,
   type TimelineRow,
@@ -50,16 +50,16 @@ export function formatIncidentList(terminal: Terminal, incidents: readonly Incid
     failureText(incident),
   ]);
   const [headerLine = '', ...lines] = columns([['ID', 'BEGAN', 'STATE', 'RECOVERY', 'STEPS', 'FAILURE'], ...rows]);
-  const painted = incidents.map(({ state }, index) =>
+  const styledLines = incidents.map(({ state }, index) =>
     (lines[index] ?? '').replace(state, styled(terminal, stateStyles[state], state)),
   );
-  return [styled(terminal, 'bold', headerLine), ...painted];
+  return [styled(terminal, 'bold', headerLine), ...styledLines];
 }
 
 function failureText({ title, open }: IncidentSummary): string {
-  const remaining = open.filter((text) => text !== title);
-  const overflowText = remaining.length > 2 ? `; ${remaining.length - 2} more` : '';
-  return remaining.length === 0 ? title : `${title}; open: ${remaining.slice(0, 2).join('; ')}${overflowText}`;
+  const openProblems = open.filter((text) => text !== title);
+  const overflowText = openProblems.length > 2 ? `; ${openProblems.length - 2} more` : '';
+  return openProblems.length === 0 ? title : `${title}; open: ${openProblems.slice(0, 2).join('; ')}${overflowText}`;
 }
 
 export function titleLine(terminal: Terminal, { id, title, startMs }: Incident): string {
@@ -73,11 +73,11 @@ type CommandFormatter = (args: string) => string;
 export function summaryLines(terminal: Terminal, incident: Incident, formatCommand: CommandFormatter): string[] {
   const availableWidth = (terminal.columns ?? 0) - headingWidth - 1;
   const width = availableWidth < textWidthMin ? Number.POSITIVE_INFINITY : availableWidth;
-  const related = (incident.overlapping ?? []).map((other) => overlapText(incident, other));
+  const overlapTexts = (incident.overlapping ?? []).map((other) => overlapText(incident, other));
   // Advice is not wrapped, so that the commands in it can be copied.
   const formatAdvice = (text: string) =>
     printable(text).replace(/(?<=[:;] )kubelab ([^;]*)/g, (_, args: string) => formatCommand(args));
-  return [...summaryOf(incident), { heading: 'Related', paragraphs: related }].flatMap(
+  return [...summaryOf(incident), { heading: 'Related', paragraphs: overlapTexts }].flatMap(
     ({ heading, paragraphs }) =>
       paragraphs
         .flatMap((text) =>
@@ -112,11 +112,11 @@ function widthsOf({ steps, startMs, lastMs }: Incident) {
 }
 
 export function rowLines(terminal: Terminal, incident: Incident, rows: readonly TimelineRow[]): string[] {
-  const recovered = recoveryRow(rows, incident);
+  const lastRecoveryRow = recoveryRow(rows, incident);
   const divider = `${'-'.repeat(widthsOf(incident).indent - 2)}  ${recoveryLabel(incident).toLowerCase()}`;
   return rows.flatMap((row) => [
     ...stepLines(terminal, incident, row),
-    ...(row === recovered ? [styled(terminal, 'green', divider)] : []),
+    ...(row === lastRecoveryRow ? [styled(terminal, 'green', divider)] : []),
   ]);
 }
 
@@ -134,17 +134,17 @@ export function stepLines(
   const causesText = causes.length === 0 ? '' : `<- ${causes.join(', ')}`;
   const wrappedLines = wrapText(width, `${step.text}${step.inferred ? ' (inferred)' : ''}`);
   const style = isFailure(step) ? 'red' : 'bold';
-  const painted = wrappedLines.map((text) =>
+  const styledLines = wrappedLines.map((text) =>
     step.isMain || isFailure(step) ? styled(terminal, style, text) : text,
   );
   if (causesText !== '') {
     const fits = `${wrappedLines.at(-1)}  ${causesText}`.length <= width;
-    painted.push(`${fits ? `${painted.pop()}  ` : ''}${styled(terminal, 'dim', causesText)}`);
+    styledLines.push(`${fits ? `${styledLines.pop()}  ` : ''}${styled(terminal, 'dim', causesText)}`);
   }
   const waited = wait && `${waitText(wait)} ${wait.setting} ${settingText(wait)}`;
   const foldedNote = folded.length === 0 ? undefined : `and ${foldedText(folded, startMs)}`;
   const [firstLine, ...otherLines] = [
-    ...painted,
+    ...styledLines,
     ...wrapText(width, waited).map((text) => styled(terminal, 'yellow', text)),
     ...wrapText(width, foldedNote).map((text) => styled(terminal, 'dim', text)),
   ];
@@ -166,7 +166,7 @@ function furtherCommands(incident: Incident): string[] {
   const { id, steps, subjects, state } = incident;
   const { sinceMs, untilMs } = paddedPeriod(incident);
   const timestamp = (ms: number) => new Date(ms).toISOString().replace('.000', '');
-  const period = `--since ${timestamp(sinceMs)}${state === 'ongoing' ? '' : ` --until ${timestamp(untilMs)}`}`;
+  const periodFlags = `--since ${timestamp(sinceMs)}${state === 'ongoing' ? '' : ` --until ${timestamp(untilMs)}`}`;
   const mainSteps = steps.filter(({ isMain }) => isMain);
   const [pod] = [...subjects, ...[...mainSteps, ...steps].map(({ subject }) => subject)].flatMap(
     (subject) => podOf(subject) ?? [],
@@ -177,8 +177,8 @@ function furtherCommands(incident: Incident): string[] {
   return [
     ...(state === 'ongoing' ? [`incidents ${id} --follow`] : []),
     ...(mainRows(incident).length < steps.length ? [`incidents ${id} --all`] : []),
-    `logs ${period}`,
-    ...(podArgs === undefined ? [] : [`logs ${podArgs} --since ${timestamp(sinceMs - podLogMs)}`]),
+    `logs ${periodFlags}`,
+    ...(podArgs === undefined ? [] : [`logs ${podArgs} --since ${timestamp(sinceMs - podLogLookbackMs)}`]),
     ...(podArgs === undefined ? [] : [`trace ${podArgs}`]),
     `incidents ${id} --save incident-${id}.html`,
   ];

@@ -7,17 +7,17 @@ import {
   readCluster,
 } from '@kubelab/supervisor/cluster';
 import { stopWithDockerAdvice, wipeWithDockerAdvice } from '@kubelab/supervisor/control';
-import { releaseRanges } from '@kubelab/supervisor/processes';
+import { unblockRanges } from '@kubelab/supervisor/processes';
 import { removeImageFiles, removeStaleCgroup, removeContainerFiles } from '@kubelab/supervisor/rootless';
 import { UsageError } from '@kubelab/terminal';
 import { lockCluster } from '../../cluster/cluster-lock.js';
 import { withCommandLock } from '../../cluster/command-lock.js';
 import { stateDirectory } from '../../cluster/data-directory.js';
-import { runningInCompose } from '../../cluster/running-cluster.js';
+import { findRunningComposeCluster } from '../../cluster/running-cluster.js';
 import { unmergeKubeconfig } from '../../features/kubeconfig/merged.js';
 import { withOverloadNotice } from '../../features/lifecycle/overload-notice.js';
 import {
-  pathsWithoutCompose,
+  listNonComposePaths,
   requireKubelabDirectory,
   stopByHandCluster,
   stopOrphanedPods,
@@ -39,7 +39,7 @@ export async function down(
   /** The error that tells the user to stop the cluster with Docker Compose. */
   const useComposeError = new UsageError(options.wipe ? wipeWithDockerAdvice : stopWithDockerAdvice);
   if (dataDirectory === stateDirectory) throw useComposeError;
-  const isComposeRunning = (await runningInCompose(world, dataDirectory)) !== undefined;
+  const isComposeRunning = (await findRunningComposeCluster(world, dataDirectory)) !== undefined;
   const cluster = await readCluster(world, dataDirectory).catch((error: unknown) => {
     if (!options.wipe || !(error instanceof DamagedClusterFile)) throw error;
     return 'damaged' as const;
@@ -94,7 +94,7 @@ async function stopCluster(
     // and only the cgroup remains.
     if ((placement ?? 'machine') === 'machine') await stopOrphanedPods(host, dataDirectory);
     else await removeStaleCgroup({ dataDirectory, isRoot: host.uid === 0 });
-    if (cluster !== 'damaged' && placement === 'machine') await releaseRanges(world, cluster);
+    if (cluster !== 'damaged' && placement === 'machine') await unblockRanges(world, cluster);
     await unmergeKubeconfig(host, dataDirectory);
     const stateNote = options.wipe ? '' : '; its state is kept';
     terminal.print(wasStopped ? `the cluster is down${stateNote}` : 'no cluster was running');
@@ -102,7 +102,7 @@ async function stopCluster(
       terminal.progress("the Docker Compose cluster is still running; stop it with 'docker compose stop'");
     if (!options.wipe) return;
     await removeImageFiles(host, imageStorePath(dataDirectory), placement);
-    for (const path of isComposeRunning ? await pathsWithoutCompose(host, dataDirectory) : [dataDirectory])
+    for (const path of isComposeRunning ? await listNonComposePaths(host, dataDirectory) : [dataDirectory])
       await removeContainerFiles(host, path, placement);
     terminal.print(`removed ${dataDirectory}${isComposeRunning ? ', except for the Docker Compose files' : ''}`);
   } finally {

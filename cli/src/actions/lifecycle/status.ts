@@ -17,19 +17,19 @@ export async function status(
 ): Promise<number> {
   const { terminal } = host;
   const knownCluster = await clusterOf(host, dataDirectory);
-  const pending = fetchClusterStatus(host, knownCluster);
-  const [reported, emptyServices] = await Promise.all([pending, probeApi(host, knownCluster, pending)]);
-  const { health, text: healthText } = assessHealth(reported, emptyServices !== undefined);
+  const statusPromise = fetchClusterStatus(host, knownCluster);
+  const [currentStatus, emptyServices] = await Promise.all([statusPromise, probeApi(host, knownCluster, statusPromise)]);
+  const { health, text: healthText } = assessHealth(currentStatus, emptyServices !== undefined);
   if (output === 'json') {
-    terminal.print(JSON.stringify({ ...reported, health, servicesWithoutEndpoints: emptyServices }, null, 2));
+    terminal.print(JSON.stringify({ ...currentStatus, health, servicesWithoutEndpoints: emptyServices }, null, 2));
   } else {
-    for (const line of statusTable(terminal, reported.components)) terminal.print(line);
+    for (const line of statusTable(terminal, currentStatus.components)) terminal.print(line);
     terminal.print('');
     const unfinished = (await hasPendingWork(host.world, knownCluster.cluster)) ? [unfinishedChange] : [];
-    for (const line of new Set([...remediesOf(reported.components), ...unfinished]))
+    for (const line of new Set([...remediesOf(currentStatus.components), ...unfinished]))
       terminal.print(adaptQuotedCommands(host, dataDirectory, line));
-    for (const line of [...formatEmptyServices(emptyServices ?? []), `${reported.api} ${healthText}`])
+    for (const line of [...formatEmptyServices(emptyServices ?? []), `${currentStatus.api} ${healthText}`])
       terminal.print(adaptQuotedCommands(host, dataDirectory, line));
   }
-  return reported.ready ? 0 : 1;
+  return currentStatus.ready ? 0 : 1;
 }

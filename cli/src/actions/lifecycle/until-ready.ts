@@ -40,7 +40,7 @@ export const untilReady: typeof watchStartup = (world, terminal, ...rest) =>
 async function watchStartup(
   world: Pick<World, 'clock' | 'disk' | 'timers'>,
   terminal: Terminal,
-  progress: RunningCluster['progress'],
+  pollProgress: RunningCluster['progress'],
   startedMs: number,
   listActiveFaults: () => Promise<readonly string[]> = async () => [],
 ): Promise<void> {
@@ -51,7 +51,7 @@ async function watchStartup(
   let lastBlockedAtMs = 0;
   let lastReadyAtMs = Number.POSITIVE_INFINITY;
   for (;;) {
-    const status = await progress(readyCount);
+    const status = await pollProgress(readyCount);
     const components = status?.components ?? [];
     const previousReadyCount = readyCount;
     readyCount = components.filter((component) => component.ready).length;

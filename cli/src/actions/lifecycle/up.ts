@@ -20,7 +20,7 @@ import type { TlsMaterial, World } from '@kubelab/world';
 import { lockCluster } from '../../cluster/cluster-lock.js';
 import { withCommandLock } from '../../cluster/command-lock.js';
 import { clusterFlag } from '../../cluster/data-directory.js';
-import { runningInCompose } from '../../cluster/running-cluster.js';
+import { findRunningComposeCluster } from '../../cluster/running-cluster.js';
 import { restorePendingBackup } from '../../features/backup/waiting.js';
 import { storedFaults } from '../../features/faults/stored-faults.js';
 import { mergeKubeconfig, unmergeKubeconfig } from '../../features/kubeconfig/merged.js';
@@ -60,7 +60,7 @@ export async function up(
 ): Promise<RunningCluster> {
   const { world, terminal } = host;
   const { startedMs } = options;
-  const { tls, release } = await prepare(host, cluster, options);
+  const { tls, release } = await prepareStart(host, cluster, options);
   const started = { ...cluster, startedAtMs: world.clock.nowMs() };
   await writeCluster(world, started);
   const paths = clusterPaths(cluster.dataDirectory);
@@ -124,7 +124,7 @@ function startInThisProcess(
  * Checks that the cluster's ports are free, and locks its data directory and address range until release() is
  * called.
  */
-async function prepare(
+async function prepareStart(
   host: CommandHost,
   cluster: ClusterOptions,
   { prepared = false }: UpOptions,
@@ -137,7 +137,7 @@ async function prepare(
       "Use 'kubelab status' to inspect it or 'kubelab down' to stop it. For a second cluster, use --name NAME",
   });
   // Check before writing the kubeconfig, which a docker compose cluster on these ports would still need.
-  await requireFreePorts(cluster, async () => (await runningInCompose(world, dataDirectory)) !== undefined);
+  await requireFreePorts(cluster, async () => (await findRunningComposeCluster(world, dataDirectory)) !== undefined);
   const existingTls = prepared ? await loadOperatorTls(world, dataDirectory) : undefined;
   const tls = existingTls ?? (await preparePki(world, cluster));
   // Takes the command lock, because a `kubelab restore` can outlive a killed supervisor and still be writing
@@ -169,7 +169,7 @@ export async function upDetached(
 ): Promise<void> {
   const { untilExitOf, startedMs } = options;
   const { world, terminal } = host;
-  const { tls, release } = await prepare(host, cluster, options);
+  const { tls, release } = await prepareStart(host, cluster, options);
   // The background process reads the components from cluster.json.
   await writeCluster(world, cluster);
   // Releases the folder and the addresses. The background process claims them before it writes anything.
@@ -219,7 +219,7 @@ export async function upDetached(
   const context = host.wireContext('kubelab');
   const client = connectSupervisor(context, cluster, tls);
   try {
-    const progress = async (readyCount: number) => {
+    const pollProgress = async (readyCount: number) => {
       try {
         return await client.progress(readyCount);
       } catch {
@@ -227,7 +227,7 @@ export async function upDetached(
       }
     };
     const listFaults = () => storedFaults(world, cluster.dataDirectory);
-    await Promise.race([earlyExit, untilReady(world, terminal, progress, startedMs, listFaults)]);
+    await Promise.race([earlyExit, untilReady(world, terminal, pollProgress, startedMs, listFaults)]);
   } catch (error) {
     // A process that cannot start exits on its own. Make sure that it is gone before this command returns.
     child.kill('SIGTERM');
@@ -236,7 +236,7 @@ export async function upDetached(
   } finally {
     await client.close();
   }
-  const unavailable = [...options.unavailable, ...(await reportedUnavailable(world, outputPath))];
+  const unavailable = [...options.unavailable, ...(await readUnavailableFeatures(world, outputPath))];
   const tookMs = world.clock.monotonicMs() - startedMs;
   await printUpWelcome(host, { cluster, tls }, { ...options, unavailable, tookMs, detached: true });
 }
@@ -248,7 +248,7 @@ async function readLines(world: World, path: string): Promise<string[]> {
     .split('\n');
 }
 
-async function reportedUnavailable(world: World, outputPath: string): Promise<string[]> {
+async function readUnavailableFeatures(world: World, outputPath: string): Promise<string[]> {
   return (await readLines(world, outputPath))
     .filter((line) => line.startsWith(unavailablePrefix))
     .map((line) => line.slice(unavailablePrefix.length));

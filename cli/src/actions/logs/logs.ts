@@ -65,12 +65,12 @@ export async function printLogs(
   const printer = new LogPrinter(terminal, request.output, world.clock.nowMs());
   const seenGaps = new SeenGaps();
   let position = '';
-  let printed = 0;
+  let printedCount = 0;
   let deferredGaps: Gap[] = [];
   for await (const { lines, gaps, older, ...page } of storedPages(queryLogs, filter, lineLimit)) {
     // Omits gaps that are older than the first line shown by --tail. Defers gaps that are newer than this
     // page's last line.
-    const beginsTail = printed === 0 && (older !== undefined || lineLimit === 0);
+    const beginsTail = printedCount === 0 && (older !== undefined || lineLimit === 0);
     const fromMs = beginsTail ? (lines[0]?.timeMs ?? Number.POSITIVE_INFINITY) : 0;
     const toMs = lines.at(-1)?.timeMs ?? 0;
     const unprinted = [...deferredGaps, ...seenGaps.add(gaps)].filter(({ timeMs }) => timeMs >= fromMs);
@@ -81,11 +81,11 @@ export async function printLogs(
         unprinted.filter(({ timeMs }) => timeMs <= toMs),
       ),
     );
-    printed += lines.length;
+    printedCount += lines.length;
     position = page.position;
   }
   await printer.print(withGaps([], deferredGaps));
-  if (printed === 0 && lineLimit > 0) {
+  if (printedCount === 0 && lineLimit > 0) {
     const { message, isUnknownSource } = await explainNoLines(queryLogs, filter, request.components);
     if (isUnknownSource && (!follow || filter.component !== undefined)) throw new UsageError(message);
     printer.printNotice(follow ? `${message}. Waiting for new lines.` : message);

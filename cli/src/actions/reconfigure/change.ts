@@ -24,7 +24,7 @@ export function changeCluster(
   return withChangeSession(host, dataDirectory, words, async (session) => {
     const { knownCluster, client, docker } = session;
     if (change.action === 'add') await checkAddition(knownCluster, change);
-    const requestChange = () => client.reshape(change);
+    const requestChange = () => client.reconfigure(change);
     const names = await (docker?.requestChange(requestChange) ?? requestChange());
     const state: ChangeState = { action: change.action, names, stage: wait ? 'follow' : 'leave' };
     // With Compose, the wrapper script may have to run Docker first. It then resumes the change with `kubelab
@@ -40,10 +40,10 @@ export function changeCluster(
 export function finishChanges(host: CommandHost, dataDirectory: string): Promise<number> {
   return withChangeSession(host, dataDirectory, ['finish'], async (session) => {
     const { knownCluster, docker } = session;
-    const resumed = parseChangeState(host.env.KUBELAB_RESUME);
-    if (docker !== undefined && resumed !== undefined) {
-      await docker.resumed();
-      return completeChange(session, resumed);
+    const resumedState = parseChangeState(host.env.KUBELAB_RESUME);
+    if (docker !== undefined && resumedState !== undefined) {
+      await docker.markStepsDone();
+      return completeChange(session, resumedState);
     }
     const names = Object.entries(knownCluster.cluster.own ?? {}).flatMap(([name, { phase }]) =>
       phase ? [name] : [],

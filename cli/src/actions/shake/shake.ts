@@ -50,7 +50,7 @@ interface Invocation {
   readonly operatorCommand: readonly string[];
   readonly flags: ShakeFlags;
   /** The flags that are needed to reproduce a run. */
-  readonly repeatedFlags: readonly string[];
+  readonly reproduceFlags: readonly string[];
 }
 
 /**
@@ -90,7 +90,7 @@ async function searchAndReport(host: CommandHost, invocation: Invocation): Promi
     identity: identityOf(flags.serviceAccount),
     ignores: options.ignores,
     quietMs: flags.quietTime ?? 200,
-    patienceMs: flags.patience ?? 3_000,
+    idleTimeoutMs: flags.patience ?? 3_000,
     timeoutMs: flags.timeout ?? 60_000,
   };
   const report = await search(
@@ -186,13 +186,13 @@ function identityOf(serviceAccount: string | undefined): RunSettings['identity']
 }
 
 function reproduceCommand(
-  { scenario, operatorCommand, repeatedFlags }: Invocation,
+  { scenario, operatorCommand, reproduceFlags }: Invocation,
   plan: Plan | undefined,
   steps: readonly number[],
 ): string {
   const selectionFlags = ['--steps', steps.filter((step) => step > 0).join(',') || '0'];
   if (plan !== undefined) selectionFlags.push('--plan', planText(plan));
-  return ['kubelab', 'shake', ...repeatedFlags, ...selectionFlags, scenario, '--', ...operatorCommand]
+  return ['kubelab', 'shake', ...reproduceFlags, ...selectionFlags, scenario, '--', ...operatorCommand]
     .map(shellQuote)
     .join(' ');
 }

@@ -21,7 +21,7 @@ interface MaterialTest {
    */
   readonly mustPass: boolean;
   /** Returns the problem, if there is one. */
-  play(runCommand: RunInShell): Promise<string | undefined>;
+  run(runCommand: RunInShell): Promise<string | undefined>;
 }
 
 /**
@@ -38,12 +38,12 @@ export async function testCustomMaterial(
     ...(labs === undefined ? [] : await loadLabTests(disk, labs)),
   ];
   let failureCount = 0;
-  for (const { title, runsInTab, mustPass, play } of tests) {
+  for (const { title, runsInTab, mustPass, run } of tests) {
     if (!runsInTab) {
       terminal.print(`skipped ${title}: it does not run in a tab`);
       continue;
     }
-    const problem = await withTab(builtSite, play);
+    const problem = await withTab(builtSite, run);
     const failureLabel = mustPass ? 'FAILED ' : 'WARNING';
     terminal.print(`${problem === undefined ? 'ok     ' : failureLabel} ${title}`);
     for (const line of problem?.trimEnd().split('\n') ?? []) terminal.print(`        ${line}`);
@@ -67,7 +67,7 @@ async function loadExerciseTests(disk: Disk, folder: string): Promise<MaterialTe
         title: `exercise ${name}, ${repair.title}`,
         runsInTab: exercise.summary.runsInTab,
         mustPass: repairs.length > 1,
-        play: async (runCommand) =>
+        run: async (runCommand) =>
           (await runForFailureOutput(runCommand, `kubelab exercise start ${name}`)) ??
           verifyRepair(runCommand, repair),
       });
@@ -86,7 +86,7 @@ async function loadLabTests(disk: Disk, folder: string): Promise<MaterialTest[]>
       title: `lab ${name}`,
       runsInTab,
       mustPass: false,
-      play: (runCommand) => runForFailureOutput(runCommand, command),
+      run: (runCommand) => runForFailureOutput(runCommand, command),
     });
   }
   return tests;

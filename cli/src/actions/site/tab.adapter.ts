@@ -46,16 +46,16 @@ export async function withTab<T>(
   const href = `file:///worker-${site.build}.js`;
   const worker = new Worker(webWorkerShim, { eval: true, workerData: { assets, href } });
   const messages = on(worker, 'message');
-  const post = (message: ToWorker) => worker.postMessage(message);
+  const postToWorker = (message: ToWorker) => worker.postMessage(message);
   let id = 0;
   const runCommand: RunInShell = (commandLine) => {
     id += 1;
-    post({ type: 'call', id, name: 'run', args: [commandLine] });
+    postToWorker({ type: 'call', id, name: 'run', args: [commandLine] });
     return waitForCommandResult(async () => (await messages.next()).value[0]);
   };
   try {
-    post({ type: 'begin', site, beginning: { seed: 1 } });
-    post({ type: 'call', id, name: 'setSpeed', args: [fastestSpeed] });
+    postToWorker({ type: 'begin', site, beginning: { seed: 1 } });
+    postToWorker({ type: 'call', id, name: 'setSpeed', args: [fastestSpeed] });
     return await work(runCommand);
   } finally {
     await worker.terminate();

@@ -52,7 +52,7 @@ export async function writeSite(host: SiteHost, folder: string, options: SiteOpt
   for (const [name, bytes] of bundleFiles) assets.set(name.replace(/\.\w+$/, `-${build}$&`), bytes);
   assets.set(material, JSON.stringify(files.filter(isLabOrExercise)));
   if (options.play !== false) await testCustomMaterial(host, options, { site, assets });
-  await uninterrupted(() => publish(host, folder, { build, assets, onlyOwn: options.onlyOwn }));
+  await uninterrupted(() => writeSiteFiles(host, folder, { build, assets, onlyOwn: options.onlyOwn }));
 }
 
 /**
@@ -72,7 +72,7 @@ interface SiteContent extends Pick<CustomFolders, 'onlyOwn'> {
   readonly assets: Map<string, string | Uint8Array>;
 }
 
-async function publish(host: SiteHost, folder: string, { build, assets, onlyOwn }: SiteContent): Promise<void> {
+async function writeSiteFiles(host: SiteHost, folder: string, { build, assets, onlyOwn }: SiteContent): Promise<void> {
   const { disk } = host.world;
   const dashboardFolder = join(host.root, 'services/dashboard/dist/site');
   for (const name of await disk.list(join(dashboardFolder, 'assets')))

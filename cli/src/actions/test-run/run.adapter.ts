@@ -33,12 +33,12 @@ export async function runTest(
   flags: TestFlags,
 ): Promise<number> {
   const sharesTerminal = [0, 1, 2].some((descriptor) => isatty(descriptor));
-  let received: NodeJS.Signals | undefined;
+  let receivedSignal: NodeJS.Signals | undefined;
   let tree: ProcessTree | undefined;
   const interruption = new Promise<void>((onInterrupt) => {
     for (const signal of terminationSignals)
       process.on(signal, () => {
-        received = signal;
+        receivedSignal = signal;
         // A command that shares the terminal has already received keyboard signals such as Ctrl-C.
         if (!(sharesTerminal && keyboardSignals.includes(signal))) tree?.signal(signal);
         onInterrupt();
@@ -51,14 +51,14 @@ export async function runTest(
   const options = startOptionsOf(flags, (path) => resolve(path));
   const cluster = await startCluster({ ...options, name: flags.name }).catch(rethrowStartError);
   try {
-    if (received !== undefined) return exitCodeOfSignal(received);
+    if (receivedSignal !== undefined) return exitCodeOfSignal(receivedSignal);
     // Drops these variables. If kubelab runs in a pod, many clients would prefer them to KUBECONFIG.
     const { KUBERNETES_SERVICE_HOST: _host, KUBERNETES_SERVICE_PORT: _port, ...inheritedEnv } = host.env;
     const env = { ...inheritedEnv, KUBECONFIG: cluster.kubeconfig.path };
     tree = await startProcessTree({ command, env, sharesTerminal });
     const exitCode = await tree.exited;
     await tree.end(leftoverGraceMs);
-    if (exitCode !== 0 && flags.keep && received === undefined) {
+    if (exitCode !== 0 && flags.keep && receivedSignal === undefined) {
       await printAccess(host, cluster, exitCode);
       await interruption;
     }

@@ -4,7 +4,7 @@ import {
   type ConnectionRecord,
   hasFailed,
   lastHop,
-  remarkOn,
+  explainConnection,
   resultOf,
   routeNamesOf,
   shortKey,
@@ -34,13 +34,13 @@ export function formatTraffic(terminal: Terminal, { timeMs, traffic }: TrafficRe
  * 78 B sent, 412 B received, 2.1 ms  4bf92f35`.
  */
 export function formatConnection(terminal: Terminal, { timeMs, connection }: ConnectionRecord): string {
-  const { id, service, questions, sentBytes, receivedBytes, durationMs } = connection;
+  const { id, service, questions: dnsQueries, sentBytes, receivedBytes, durationMs } = connection;
   const { protocol, status, skipped, attempts } = lastHop(connection);
-  const resolvedQuery = questions.findLast(({ answer }) => answer === 'NOERROR');
+  const resolvedQuery = dnsQueries.findLast(({ answer }) => answer === 'NOERROR');
   const policy = attempts.find(({ result }) => result === 'connected')?.policy;
   const result = resultOf(connection);
   const notes = [
-    remarkOn(connection),
+    explainConnection(connection),
     resolvedQuery && `${resolvedQuery.server} resolved ${resolvedQuery.name}`,
     policy?.endsWith('allows it') && policy,
     skipped > 0 && `${skipped} earlier connections were not recorded`,

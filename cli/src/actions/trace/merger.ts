@@ -30,11 +30,11 @@ export class TraceMerger {
   readonly #filter: TraceFilter;
   readonly #onLimitReached: () => void;
   readonly #seenMessages = new SeenMessageKinds();
-  readonly #routine = new RoutineMessages();
+  readonly #routineFilter = new RoutineMessages();
   readonly #bodyPrinter = new BodyPrinter();
   readonly #connectionJoiner = new ConnectionJoiner();
-  #pending: MessageRecord[] = [];
-  #printed = 0;
+  #pendingRecords: MessageRecord[] = [];
+  #printedCount = 0;
   /**
    * Whether a message matched the filter, but was not printed because it is routine traffic, such as a
    * heartbeat.
@@ -56,21 +56,21 @@ export class TraceMerger {
 
   add(record: MessageRecord): void {
     if (isTraffic(record)) {
-      if (matchesFilter(record, { ...this.#filter, about: undefined })) this.#pending.push(record);
+      if (matchesFilter(record, { ...this.#filter, about: undefined })) this.#pendingRecords.push(record);
       return;
     }
     this.#seenMessages.add(record);
-    this.#routine.observe(record);
+    this.#routineFilter.observe(record);
     if (this.#connectionJoiner.add(record, this.#host.world.clock.monotonicMs())) return;
     const storedRecord = this.#filter.bodies ? this.#bodyPrinter.add(record) : record;
-    if (matchesFilter(record, this.#filter)) this.#pending.push(storedRecord);
+    if (matchesFilter(record, this.#filter)) this.#pendingRecords.push(storedRecord);
     // Without `follow`, the components' own limits bound the number of records.
-    if (this.#filter.follow && this.#pending.length > pendingMax) this.flush(true);
+    if (this.#filter.follow && this.#pendingRecords.length > pendingMax) this.flush(true);
   }
 
   explainNoOutput(): void {
     if (this.#filter.limit === 0) return;
-    if (this.#printed > 0 || this.#pending.some((record) => this.#isVisible(record))) return;
+    if (this.#printedCount > 0 || this.#pendingRecords.some((record) => this.#isVisible(record))) return;
     const hint = this.#noOutputHint();
     if (hint !== this.#lastHint) this.#host.terminal.progress(hint);
     this.#lastHint = hint;
@@ -80,7 +80,7 @@ export class TraceMerger {
     const { follow, about } = this.#filter;
     if (about?.kind.kind === 'Service')
       return `no connection${follow ? ' yet' : ''}. ${unrecordedConnectionsHint}`;
-    if (this.#hasHiddenMatch || this.#pending.length > 0)
+    if (this.#hasHiddenMatch || this.#pendingRecords.length > 0)
       return follow ? 'no other messages yet' : `there were only ${routineDescription}; --all shows them`;
     return `no message matches${follow ? ' yet' : ''}; ${this.#seenMessages.hint(this.#filter)}`;
   }
@@ -92,7 +92,7 @@ export class TraceMerger {
   }
 
   #isVisible(record: MessageRecord): boolean {
-    return isTraffic(record) || !this.#routine.hides(record, this.#filter);
+    return isTraffic(record) || !this.#routineFilter.hides(record, this.#filter);
   }
 
   /** With a limit and without `follow`, printing waits for the end, when the latest records are known. */
@@ -103,23 +103,23 @@ export class TraceMerger {
   flush(flushesAll: boolean): void {
     const nowMs = flushesAll ? Number.POSITIVE_INFINITY : this.#host.world.clock.monotonicMs();
     for (const record of this.#connectionJoiner.take(nowMs))
-      if (connectionMatches(record, this.#filter)) this.#pending.push(record);
+      if (connectionMatches(record, this.#filter)) this.#pendingRecords.push(record);
     if (this.#wantsLatest) {
       if (!flushesAll) return;
-      this.#pending = sortByTime(this.#pending.filter((record) => this.#isVisible(record))).slice(
+      this.#pendingRecords = sortByTime(this.#pendingRecords.filter((record) => this.#isVisible(record))).slice(
         -(this.#filter.limit ?? 0),
       );
-      if (this.#pending.length === this.#filter.limit) this.shownSinceMs = this.#pending[0]?.timeMs ?? 0;
+      if (this.#pendingRecords.length === this.#filter.limit) this.shownSinceMs = this.#pendingRecords[0]?.timeMs ?? 0;
     }
     const settled = flushesAll
       ? Number.POSITIVE_INFINITY
       : this.#host.world.clock.nowMs() - (this.#filter.bodies ? responseWaitMs : settleMs);
-    const dueRecords = sortByTime(this.#pending.filter((record) => record.timeMs <= settled));
-    this.#pending = this.#pending.filter((record) => record.timeMs > settled);
+    const dueRecords = sortByTime(this.#pendingRecords.filter((record) => record.timeMs <= settled));
+    this.#pendingRecords = this.#pendingRecords.filter((record) => record.timeMs > settled);
     const visibleRecords = dueRecords.filter((record) => this.#isVisible(record));
     this.#hasHiddenMatch ||= visibleRecords.length < dueRecords.length;
     for (const record of visibleRecords) {
-      if (this.#printed >= (this.#filter.limit ?? Number.POSITIVE_INFINITY)) return;
+      if (this.#printedCount >= (this.#filter.limit ?? Number.POSITIVE_INFINITY)) return;
       const { terminal } = this.#host;
       const { output } = this.#filter;
       const lines = this.#bodyPrinter.formatMessage(terminal, record, output) ?? [
@@ -127,8 +127,8 @@ export class TraceMerger {
       ];
       if (lines.length === 0) continue;
       for (const line of lines) terminal.print(line);
-      this.#printed += 1;
-      if (this.#printed === this.#filter.limit) this.#onLimitReached();
+      this.#printedCount += 1;
+      if (this.#printedCount === this.#filter.limit) this.#onLimitReached();
     }
   }
 }

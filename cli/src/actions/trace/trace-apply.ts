@@ -55,7 +55,7 @@ export async function traceApply(
     cluster: cluster.cluster,
     client: new Client(transport),
     tracer,
-    root,
+    rootTraceparent: root,
     untilMs,
   };
   let unreadyObjects: readonly string[] = [];

@@ -55,7 +55,7 @@ export async function traceObject(
     ...formatObjectHistory(terminal, revisions, host.world.clock.nowMs()),
     ...(after === undefined ? [] : [`(${after})`]),
     '',
-    ...revisionCauseLines(terminal, states, spans).map(withCommands),
+    ...explainLatestRevision(terminal, states, spans).map(withCommands),
     ...(options.all ? traces : []).flatMap((spans) => [
       '',
       ...formatSpanTree(terminal, { spans, silent: [] }, true),
@@ -66,7 +66,7 @@ export async function traceObject(
 }
 
 /** Explains the latest revision whose trace is known. */
-export function revisionCauseLines(
+export function explainLatestRevision(
   terminal: Terminal,
   states: readonly StoredState[],
   spans: readonly SpanRecord[],

@@ -46,7 +46,7 @@ export async function traceRecord(
   if (options.durationMs !== undefined) world.timers.setTimeout(() => stop.abort(), options.durationMs);
   let elapsedSeconds = 0;
   try {
-    await Promise.all([...recorder.readers(), flushPeriodically(host, recorder, file, stop.signal)]);
+    await Promise.all([...recorder.startReaders(), flushPeriodically(host, recorder, file, stop.signal)]);
     elapsedSeconds = (world.clock.nowMs() - startedAtMs) / 1_000;
     for (const entry of await incidentsSince(host, dataDirectory, startedAtMs)) recorder.add(entry);
     recorder.flush(true);

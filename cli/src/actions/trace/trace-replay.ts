@@ -1,6 +1,6 @@
 import type { RecordingEntry } from '@kubelab/telemetry';
 import { styled, type Terminal } from '@kubelab/terminal';
-import { pause } from '../../features/trace/component-feed.js';
+import { sleepUnlessAborted } from '../../features/trace/component-feed.js';
 import { matchesFilter, type TraceFilter } from '../../features/trace/message-filter.js';
 import { readRecordingFile } from '../../features/trace/recording-file.js';
 import { RoutineMessages } from '../../features/trace/routine-messages.js';
@@ -27,38 +27,38 @@ export async function traceReplay(host: CommandHost, options: ReplayOptions): Pr
   const { header, entries, truncated } = await readRecordingFile(host.world.disk, options.path);
   const stop = new AbortController();
   host.onInterrupt(async () => stop.abort());
-  const routine = new RoutineMessages();
-  for (const entry of entries) if ('message' in entry) routine.observe(entry.message);
-  const player = new Player(host.terminal, header.startedAtMs, { ...options, routine });
+  const routineFilter = new RoutineMessages();
+  for (const entry of entries) if ('message' in entry) routineFilter.observe(entry.message);
+  const formatter = new EntryFormatter(host.terminal, header.startedAtMs, { ...options, routineFilter });
   const { clock, timers } = host.world;
   const replayStartMs = clock.monotonicMs();
   const [firstEntry] = entries;
   for (const entry of entries) {
-    const lines = player.formatEntry(entry);
+    const lines = formatter.formatEntry(entry);
     if (lines.length === 0) continue;
     const dueAtMs = replayStartMs + (entry.t - (firstEntry?.t ?? 0)) / options.speed;
     const waitMs = dueAtMs - clock.monotonicMs();
-    if (waitMs > batchWindowMs) await pause(timers, waitMs, stop.signal);
+    if (waitMs > batchWindowMs) await sleepUnlessAborted(timers, waitMs, stop.signal);
     if (stop.signal.aborted) return 0;
     for (const line of lines) host.terminal.print(line);
-    if (player.isLimitReached) return 0;
+    if (formatter.isLimitReached) return 0;
   }
   if (truncated) host.terminal.progress('the recording is incomplete and ends here');
   return 0;
 }
 
-type PlayerOptions = ReplayOptions & { readonly routine: RoutineMessages };
+type FormatterOptions = ReplayOptions & { readonly routineFilter: RoutineMessages };
 
-class Player {
+class EntryFormatter {
   readonly #terminal: Terminal;
   readonly #startedAtMs: number;
-  readonly #options: PlayerOptions;
+  readonly #options: FormatterOptions;
   readonly #hasFilter: boolean;
   /** The last printed state of each component, member and fault, by name. */
   readonly #lastTextByKey = new Map<string, string>();
   #messageCount = 0;
 
-  constructor(terminal: Terminal, startedAtMs: number, options: PlayerOptions) {
+  constructor(terminal: Terminal, startedAtMs: number, options: FormatterOptions) {
     this.#terminal = terminal;
     this.#startedAtMs = startedAtMs;
     this.#options = options;
@@ -71,9 +71,9 @@ class Player {
 
   formatEntry(entry: RecordingEntry): string[] {
     if ('message' in entry) {
-      const { routine } = this.#options;
+      const { routineFilter } = this.#options;
       if (!matchesFilter(entry.message, this.#options)) return [];
-      if (routine.hides(entry.message, this.#options)) return [];
+      if (routineFilter.hides(entry.message, this.#options)) return [];
       this.#messageCount += 1;
       return [
         this.#options.output === 'json'

@@ -28,10 +28,10 @@ class TraceCondenser {
   }
 
   #withRaft(span: SpanRecord, children: readonly TraceNode[]): SpanRecord {
-    const raft = children.map((child) => child.span).filter(({ name }) => name.startsWith('raft '));
-    const leader = raft.find(({ attributes }) => attributes['raft.role'] === 'leader')?.instance;
+    const raftSpans = children.map((child) => child.span).filter(({ name }) => name.startsWith('raft '));
+    const leader = raftSpans.find(({ attributes }) => attributes['raft.role'] === 'leader')?.instance;
     if (leader === undefined) return span;
-    const fsyncs = raft.filter(({ name }) => name === 'raft append+fsync');
+    const fsyncs = raftSpans.filter(({ name }) => name === 'raft append+fsync');
     const note = ` (${leader} is the leader, fsync on ${fsyncs.length} members)`;
     if (note === this.#lastNote) return span;
     this.#lastNote = note;
@@ -67,15 +67,15 @@ export function formatSpanTree(terminal: Terminal, { spans, silent }: CollectedS
   for (const orphan of orphans) visit(orphan, '', '', '');
   const instances = new Set(spans.map(({ instance }) => instance));
   const tookMs = Math.max(...spans.map((span) => span.endMs)) - startMs;
-  const printed = lines.slice(0, linesMax);
+  const outputLines = lines.slice(0, linesMax);
   const allHint = showsAll ? '' : ' (--all prints every span)';
-  if (lines.length > linesMax) printed.push(`... ${lines.length - linesMax} more; use -o json for all`);
-  printed.push(
+  if (lines.length > linesMax) outputLines.push(`... ${lines.length - linesMax} more; use -o json for all`);
+  outputLines.push(
     '',
     `${spans.length} spans of ${instances.size} components in ${tookMs.toFixed(1)} ms${allHint}`,
   );
-  if (silent.length > 0) printed.push(`no response from ${silent.join(', ')}`);
-  return printed;
+  if (silent.length > 0) outputLines.push(`no response from ${silent.join(', ')}`);
+  return outputLines;
 }
 
 function isUserRequest({ kind, attributes }: SpanRecord): boolean {

@@ -2,8 +2,8 @@ import { components } from '@kubelab/supervisor/cluster';
 import { withQueries } from '../../cluster/component-queries.js';
 import { parseObjectName, resolveNamedObject } from '../../cluster/named-object.js';
 import { clusterOf, requireRunning } from '../../cluster/running-cluster.js';
-import { requireKnown, type TraceFilter } from '../../features/trace/message-filter.js';
-import { describeGaps, pastMessages } from '../../features/trace/past-messages.js';
+import { requireKnownComponent, type TraceFilter } from '../../features/trace/message-filter.js';
+import { describeGaps, readPastMessages } from '../../features/trace/past-messages.js';
 import { readPodTraffic } from '../../features/trace/read-pod-traffic.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { TraceMerger } from './merger.js';
@@ -27,7 +27,7 @@ export async function trace(
   if (object !== undefined) parseObjectName(object);
   const knownCluster = await clusterOf(host, dataDirectory);
   const specs = components(knownCluster.cluster);
-  for (const name of [flags.from, flags.to]) requireKnown(name, specs);
+  for (const name of [flags.from, flags.to]) requireKnownComponent(name, specs);
   const follow = flags.follow || flags.bodies === true;
   if (follow || object !== undefined) await requireRunning(host.world, knownCluster);
   const context = host.wireContext('kubelab-trace');
@@ -47,11 +47,11 @@ export async function trace(
       await Promise.all([followMessages(host, { context, knownCluster, filter, merger, stop }), traffic]);
       return;
     }
-    const [past] = await Promise.all([pastMessages(queries, specs, filter), traffic]);
-    if (past.logs.size === 0) await requireRunning(host.world, knownCluster);
-    for (const record of past.records) merger.add(record);
+    const [storedMessages] = await Promise.all([readPastMessages(queries, specs, filter), traffic]);
+    if (storedMessages.logs.size === 0) await requireRunning(host.world, knownCluster);
+    for (const record of storedMessages.records) merger.add(record);
     merger.flush(true);
     merger.explainNoOutput();
-    for (const note of describeGaps(past, filter, merger.shownSinceMs)) warn(note);
+    for (const note of describeGaps(storedMessages, filter, merger.shownSinceMs)) warn(note);
   });
 }

@@ -34,7 +34,7 @@ export async function whyConnection(
 }
 
 /** The maximum number of endpoints that are printed in detail. */
-const resultsMax = 10;
+const endpointsShownMax = 10;
 
 export function formatConnectionReport(terminal: Terminal, report: ConnectionReport): string[] {
   const { from, to, open, problem, answers: destinations, unfiltered, lastKnown } = report;
@@ -50,8 +50,8 @@ export function formatConnectionReport(terminal: Terminal, report: ConnectionRep
       : styled(terminal, style, `${from} ${verbPhrase} ${to}`),
   ];
   if (problem !== undefined) lines.push(`  ${printable(problem)}`);
-  for (const result of destinations.slice(0, resultsMax)) lines.push(...resultLines(terminal, from, result));
-  if (destinations.length > resultsMax) lines.push(`  and ${destinations.length - resultsMax} more endpoints`);
+  for (const result of destinations.slice(0, endpointsShownMax)) lines.push(...formatDestination(terminal, from, result));
+  if (destinations.length > endpointsShownMax) lines.push(`  and ${destinations.length - endpointsShownMax} more endpoints`);
   for (const node of unfiltered)
     lines.push(
       `  ${node} does not filter packets between pods, so this works here, but not where policies are enforced`,
@@ -59,7 +59,7 @@ export function formatConnectionReport(terminal: Terminal, report: ConnectionRep
   return [...lines, ...formatNotes(report.notes ?? [])];
 }
 
-function resultLines(terminal: Terminal, from: string, result: DestinationResult): string[] {
+function formatDestination(terminal: Terminal, from: string, result: DestinationResult): string[] {
   const { name, port, protocol, open, problem, verdict } = result;
   const state = open ? styled(terminal, 'green', 'open') : styled(terminal, 'red', 'closed');
   // `always` is set if the connection is allowed regardless of NetworkPolicies.

@@ -5,7 +5,7 @@ import {
   isProblem,
   nameOf,
   type ObjectChange,
-  remedyOf,
+  suggestRemedy,
 } from '@kubelab/history-service/diagnosis';
 import { printable } from '@kubelab/telemetry';
 import { styled, type Terminal } from '@kubelab/terminal';
@@ -70,7 +70,7 @@ function formatFinding(finding: Finding, isCurrent: boolean): string[] {
   if (state !== 'works' && !isProblem(finding))
     return isCurrent ? [...lines, ...noProblemLines(finding)] : lines;
   for (const change of changes) lines.push(...formatChange(changeTitle(change, state), change));
-  const remedy = remedyOf(state === 'waiting' ? { ...finding, changes: [] } : finding);
+  const remedy = suggestRemedy(state === 'waiting' ? { ...finding, changes: [] } : finding);
   return remedy === undefined ? lines : [...lines, remedy];
 }
 

@@ -1,7 +1,7 @@
 import { ApiError, findResourceByName } from '@kubelab/api';
 import { diagnosedKinds, type Evidence, get, type Target } from '@kubelab/history-service/diagnosis';
 import { styled, type Terminal, UsageError } from '@kubelab/terminal';
-import { podOf } from '../../features/why/decisions.js';
+import { extractPod } from '../../features/why/decisions.js';
 import { diagnoseObject } from '../../features/why/diagnose-object.js';
 import type { WhyConnectionOptions } from '../../features/why/explain-connection.js';
 import { historyNotes } from '../../features/why/notes.js';
@@ -58,7 +58,7 @@ async function parseQuery(host: CommandHost, query: WhyQuery): Promise<Explainer
   if (object === undefined && to !== undefined)
     throw new UsageError('specify the source pod: kubelab why POD --to TARGET', 2);
   if (object === undefined && file !== undefined) {
-    const pod = podOf(await readManifestFile(host, file), namespace);
+    const pod = extractPod(await readManifestFile(host, file), namespace);
     return (terminal, session) => predictScheduling(terminal, session, pod, query);
   }
   if (object === undefined || (file !== undefined && to === undefined))
@@ -90,7 +90,7 @@ async function explainObject(
     return printConnection(terminal, evidence, source, { ...query, from: object });
   if (target === undefined)
     return explainScheduling(terminal, session, `${source.namespace}/${name}`, query).finally(
-      () => output === 'text' && printCause(terminal, evidence, source),
+      () => output === 'text' && printPodProblems(terminal, evidence, source),
     );
   const diagnosis = await diagnoseObject(evidence, target);
   if (output === 'json') terminal.print(JSON.stringify(diagnosis, null, 2));
@@ -167,7 +167,7 @@ async function targetOf(
  * Prints the pod's current problems below its scheduling decision. For a healthy pod, prints only the
  * diagnosis notes.
  */
-async function printCause(terminal: Terminal, evidence: LiveEvidence, pod: Target): Promise<void> {
+async function printPodProblems(terminal: Terminal, evidence: LiveEvidence, pod: Target): Promise<void> {
   try {
     const diagnosis = await diagnoseObject(evidence, pod);
     if (diagnosis.findings[0]?.state === 'off') return;

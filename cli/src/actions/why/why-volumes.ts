@@ -53,7 +53,7 @@ async function describeVolumes(client: Client, podKey: string): Promise<string[]
     claim !== undefined && volume === undefined ? [claim] : [],
   );
   const pendingObjects = pod.status?.phase === 'Pending' ? [pod, ...unbound] : [];
-  const reasons = pendingObjects.flatMap(({ metadata }) =>
+  const warningLines = pendingObjects.flatMap(({ metadata }) =>
     events.items
       .filter(
         ({ involvedObject, reason = '' }) => involvedObject.uid === metadata.uid && warnings.includes(reason),
@@ -62,5 +62,5 @@ async function describeVolumes(client: Client, podKey: string): Promise<string[]
       .slice(-1)
       .map(({ reason, message }) => `${reason}: ${message}`),
   );
-  return [...columns([['CLAIM', 'CLASS', 'VOLUME'], ...rows]), ...reasons.map(printable)];
+  return [...columns([['CLAIM', 'CLASS', 'VOLUME'], ...rows]), ...warningLines.map(printable)];
 }

@@ -3,7 +3,7 @@ import type { DecisionRecord } from '@kubelab/scheduler';
 import { columns, styled, type Terminal, UsageError } from '@kubelab/terminal';
 import {
   noDecisionMessage,
-  recordedDecision,
+  queryRecordedDecision,
   schedulerDecisions,
   whatIfDecision,
 } from '../../features/why/decisions.js';
@@ -30,7 +30,7 @@ export async function explainScheduling(
   // Volumes are always shown, because they can block a pod both before and after it is scheduled.
   const volumes = options.output === 'json' ? [] : await explainVolumes(session.client, pod);
   try {
-    const decisions = await recordedDecisions(terminal, session, pod, options);
+    const decisions = await loadDecisions(terminal, session, pod, options);
     printDecisions(terminal, session, decisions, { ...options, isWhatIf: false });
     return decisions[0]?.outcome === 'scheduled' ? 0 : 1;
   } finally {
@@ -71,7 +71,7 @@ function printDecisions(
   for (const line of lines) terminal.print(line);
 }
 
-async function recordedDecisions(
+async function loadDecisions(
   terminal: Terminal,
   session: WhySession,
   name: string,
@@ -79,8 +79,8 @@ async function recordedDecisions(
 ): Promise<DecisionRecord[]> {
   const { decisions, pod } = await schedulerDecisions(terminal, session, name);
   if (pod !== null && pod.node !== '' && pod.node !== decisions[0]?.node) {
-    const recorded = await recordedDecision(terminal, session, pod.uid);
-    if (recorded !== undefined) return options.all ? [recorded, ...decisions] : [recorded];
+    const storedDecision = await queryRecordedDecision(terminal, session, pod.uid);
+    if (storedDecision !== undefined) return options.all ? [storedDecision, ...decisions] : [storedDecision];
     const evidence = await readBindingEvidence(session, name);
     const text = evidence === undefined ? noDecisionMessage(name, null) : describeBinding(evidence);
     if (!options.all || decisions.length === 0) throw new UsageError(text);
@@ -140,8 +140,8 @@ function formatScores(terminal: Terminal, { scores, node }: DecisionRecord): str
     ...score.plugins.map(({ score: points, weight }) => String(points * weight)),
   ]);
   const [headerLine = '', ...lines] = columns([['NODE', 'TOTAL', ...pluginHeaders], ...rows]);
-  const painted = lines.map((line, index) =>
+  const colouredLines = lines.map((line, index) =>
     scores[index]?.node === node ? styled(terminal, 'green', line) : line,
   );
-  return ['', styled(terminal, 'bold', headerLine), ...painted];
+  return ['', styled(terminal, 'bold', headerLine), ...colouredLines];
 }

@@ -9,7 +9,7 @@ export const addInsideCommand: AddCommand = (program, host, getDataDirectory) =>
     .command('inside', { hidden: true })
     .description("run a cluster in this user's namespaces")
     .action(async () => {
-      const { runInside } = await import('@kubelab/supervisor/inside');
-      await runInside(host, getDataDirectory());
+      const { runInnerSupervisor } = await import('@kubelab/supervisor/inside');
+      await runInnerSupervisor(host, getDataDirectory());
     });
 };

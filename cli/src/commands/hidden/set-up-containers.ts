@@ -5,8 +5,8 @@ import type { AddCommand } from '../../flags/add-command.js';
 import { wholeNumber } from '../../host/option-values.js';
 
 function collectPortMapping(text: string, mappings: Readonly<Record<string, number>>): Record<string, number> {
-  const [defaultPort = '', port = ''] = text.split('=');
-  return { ...mappings, [wholeNumber(defaultPort)]: wholeNumber(port) };
+  const [defaultPort = '', hostPort = ''] = text.split('=');
+  return { ...mappings, [wholeNumber(defaultPort)]: wholeNumber(hostPort) };
 }
 
 /** Registers the internal command that the one-shot `set-up` service of docker-compose.yml runs. */

@@ -16,7 +16,7 @@ export function requestDashboardToken(
   return new Promise((resolve, reject) => {
     const fail = (reason: string) =>
       reject(new UsageError(`dashboard-0 is not responding at https://${host}:${port}: ${reason}`));
-    const post = request({
+    const tokenRequest = request({
       host,
       port,
       method: 'POST',
@@ -26,9 +26,9 @@ export function requestDashboardToken(
       key,
       agent: false,
     });
-    post.setTimeout(timeoutMs, () => post.destroy(new Error(`no response within ${timeoutMs} ms`)));
-    post.on('error', (error) => fail(error.message));
-    post.on('response', (response) => {
+    tokenRequest.setTimeout(timeoutMs, () => tokenRequest.destroy(new Error(`no response within ${timeoutMs} ms`)));
+    tokenRequest.on('error', (error) => fail(error.message));
+    tokenRequest.on('response', (response) => {
       let responseText = '';
       response.on('data', (chunk: Buffer) => {
         responseText = (responseText + chunk.toString()).slice(0, responseBytesMax);
@@ -39,7 +39,7 @@ export function requestDashboardToken(
         else resolve(token);
       });
     });
-    post.end();
+    tokenRequest.end();
   });
 }
 

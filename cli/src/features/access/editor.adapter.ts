@@ -17,8 +17,8 @@ export async function editInTerminal(host: CommandHost, fileName: string, text: 
   const [shell, args] = isWindows
     ? ['cmd', ['/c', ...editor.split(' '), path]]
     : ['/bin/sh', ['-c', `${editor} "$1"`, 'sh', path]];
-  const remove = () => rmSync(tempFolder, { recursive: true, force: true });
-  return withCleanUp(remove, async () => {
+  const removeTempFolder = () => rmSync(tempFolder, { recursive: true, force: true });
+  return withCleanUp(removeTempFolder, async () => {
     await world.disk.makeDirectory(tempFolder, { private: true });
     await world.disk.writeFileAtomic(path, text, { mode: 0o600 });
     if ((await host.runForeground(shell, args, Object.fromEntries(envEntries))) !== 0)
@@ -26,5 +26,5 @@ export async function editInTerminal(host: CommandHost, fileName: string, text: 
         `there was a problem with the editor "${editor}"; set EDITOR to use another one`,
       );
     return await world.disk.readFile(path);
-  }).finally(remove);
+  }).finally(removeTempFolder);
 }

@@ -59,7 +59,7 @@ export async function fetchExisting(client: Client, objects: readonly KubeObject
   return liveObjects.filter((object) => object !== undefined);
 }
 
-export async function podsOf(client: Client, name: AddonName): Promise<Pod[]> {
+export async function listAddonPods(client: Client, name: AddonName): Promise<Pod[]> {
   const options = { namespace: addonNamespace, labelSelector: `${addonLabel}=${name}` };
   return (await client.for<Pod>(podKind).list(options)).items;
 }

@@ -8,7 +8,7 @@ import { applyAll } from 'kubelab/for-commands';
 import type { CommandHost } from '../../host/command-host.js';
 import { readManifestFile } from '../../host/manifest-file.js';
 import { withWaitNotice } from '../../host/wait-notice.js';
-import { fetchExisting, podsOf, pollUntil } from './api.js';
+import { fetchExisting, listAddonPods, pollUntil } from './api.js';
 import { type AddonName, addonLabel, addonNamespace } from './contract.js';
 import { downloadCrd, gatewayCrdNames, selectCrds } from './gateway-api.js';
 import { stateOf } from './state.js';
@@ -59,19 +59,19 @@ export async function untilReady(
   // Polls only the workloads. The other objects were just applied, and custom kinds are slow to look up.
   const addonObjects = addon.addonObjects.filter(({ apiVersion }) => apiVersion === 'apps/v1');
   const reportFromMs = clock.monotonicMs() + reportAfterMs;
-  const reported = new Set<string>();
+  const printedReasons = new Set<string>();
   let reasons: readonly string[] = [];
   const isReady = await pollUntil(host, timeoutMs, async () => {
     const addonState = stateOf({
       addonObjects,
-      present: await fetchExisting(client, addonObjects),
-      pods: await podsOf(client, name),
+      installedObjects: await fetchExisting(client, addonObjects),
+      pods: await listAddonPods(client, name),
     });
     if (addonState.state === 'disabled') throw new UsageError(`${name} was disabled while it was starting`);
     reasons = addonState.reasons;
     if (clock.monotonicMs() >= reportFromMs)
-      for (const reason of reasons.filter((text) => !reported.has(text))) {
-        reported.add(reason);
+      for (const reason of reasons.filter((text) => !printedReasons.has(text))) {
+        printedReasons.add(reason);
         host.terminal.progress(`waiting: ${reason}`);
       }
     return addonState.state === 'ready';

@@ -5,14 +5,14 @@ import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { UsageError } from '@kubelab/terminal';
 import { resolveKind } from 'kubelab/for-commands';
 import type { CommandHost } from '../../host/command-host.js';
-import { fetchExisting, podsOf, pollUntil, withAddonLock } from './api.js';
+import { fetchExisting, listAddonPods, pollUntil, withAddonLock } from './api.js';
 import type { AddonName } from './contract.js';
 import { titleOf } from './state.js';
 
 const titlesMax = 3;
 
 /** Deletes the objects, and waits until they and the add-on's pods are gone. */
-export async function removeAll(
+export async function deleteAddonObjects(
   host: CommandHost,
   client: Client,
   removal: {
@@ -27,22 +27,22 @@ export async function removeAll(
   await withAddonLock(host, dataDirectory, async () => {
     for (const object of objects) {
       const options = { propagationPolicy: 'Background', preconditions: { uid: object.metadata.uid } };
-      const resource = client.for(await resolveKind(client, object));
+      const resourceClient = client.for(await resolveKind(client, object));
       // The precondition makes it safe to repeat a deletion whose response was lost.
       await pollUntil(host, timeoutMs, async () => {
-        await resource.delete(object.metadata, options).catch(ignoreNotFound);
+        await resourceClient.delete(object.metadata, options).catch(ignoreNotFound);
         return true;
       });
     }
   });
-  let remaining: KubeObject[] = [];
+  let remainingObjects: KubeObject[] = [];
   const areGone = await pollUntil(host, timeoutMs, async () => {
-    remaining = [...(await fetchExisting(client, objects)), ...(await podsOf(client, name))];
-    return remaining.length === 0;
+    remainingObjects = [...(await fetchExisting(client, objects)), ...(await listAddonPods(client, name))];
+    return remainingObjects.length === 0;
   });
   if (!areGone)
     throw new UsageError(
-      `${summaryOf(remaining)} still existed after ${timeoutMs / 1_000} s. A node or the controller-manager may be down; see 'kubelab status'`,
+      `${summaryOf(remainingObjects)} still existed after ${timeoutMs / 1_000} s. A node or the controller-manager may be down; see 'kubelab status'`,
     );
 }
 
@@ -54,7 +54,7 @@ export async function listCustomResources(
   for (const { metadata } of crds) {
     const kind = await findCustomKind(
       client,
-      ({ resource, group }) => `${resource}.${group}` === metadata.name,
+      ({ resource: resourceClient, group }) => `${resourceClient}.${group}` === metadata.name,
     );
     if (kind !== undefined) objects.push((await client.for(kind).list()).items);
   }

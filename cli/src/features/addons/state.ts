@@ -29,16 +29,16 @@ export interface AddonState {
 /** Compares the objects of an add-on's manifest with its objects and pods in the cluster. */
 export function stateOf(cluster: {
   readonly addonObjects: readonly KubeObject[];
-  readonly present: readonly KubeObject[];
+  readonly installedObjects: readonly KubeObject[];
   readonly pods: readonly Pod[];
 }): AddonState {
-  const { addonObjects, present, pods } = cluster;
-  if (present.length === 0) return { state: 'disabled', reasons: [] };
-  const titles = new Set(present.map(titleOf));
+  const { addonObjects, installedObjects, pods } = cluster;
+  if (installedObjects.length === 0) return { state: 'disabled', reasons: [] };
+  const titles = new Set(installedObjects.map(titleOf));
   const missingTitles = addonObjects.map(titleOf).filter((title) => !titles.has(title));
   const reasons = [
     ...missingTitles.map((title) => `${title} is missing`),
-    ...present.filter(isWorkload).flatMap((workload) => explainNotReady(workload, pods)),
+    ...installedObjects.filter(isWorkload).flatMap((workload) => explainNotReady(workload, pods)),
   ];
   return { state: reasons.length === 0 ? 'ready' : 'not ready', reasons };
 }
@@ -54,7 +54,7 @@ function explainNotReady(workload: Workload, pods: readonly Pod[]): string[] {
   if (desired > 0 && updated >= desired && updatedReady >= desired) return [];
   const problems = pods
     .filter((pod) => pod.metadata.labels?.app === spec?.selector.matchLabels?.app)
-    .flatMap((pod) => problemOf(pod) ?? []);
+    .flatMap((pod) => describePodProblem(pod) ?? []);
   const replicaFailure = status?.conditions?.find(({ type }) => type === 'ReplicaFailure')?.message;
   // Reports only the first problem, because the pods of a DaemonSet often all fail for the same reason.
   const problem = replicaFailure ?? problems[0];
@@ -62,7 +62,7 @@ function explainNotReady(workload: Workload, pods: readonly Pod[]): string[] {
   return [problem === undefined ? summary : `${summary}: ${problem}`];
 }
 
-function problemOf({ metadata: { namespace, name }, spec, status }: Pod): string | undefined {
+function describePodProblem({ metadata: { namespace, name }, spec, status }: Pod): string | undefined {
   if (!spec?.nodeName) {
     const message = status?.conditions?.find(({ type }) => type === 'PodScheduled')?.message;
     return `${name} ${message === undefined ? 'is waiting for a scheduler' : `cannot be scheduled: ${message}`}`;

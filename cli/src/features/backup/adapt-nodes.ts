@@ -87,7 +87,7 @@ function adaptVolumes(
   // Prefers untainted nodes, because the volume's pod would stay Pending on a tainted one.
   const untainted = target.nodes.filter((name) => target.instanceSettings?.[name]?.taints === undefined);
   const candidates = untainted.length > 0 ? untainted : target.nodes;
-  const replacementNode = (name: string) => {
+  const assignReplacementNode = (name: string) => {
     const newNode = candidates[((nodeNumberOf(name) ?? 1) - 1) % candidates.length];
     if (newNode === undefined)
       throw new UsageError(
@@ -104,7 +104,7 @@ function adaptVolumes(
     spec.hostPath.path = `${target.volumeDirectory}/${metadata.name}`;
     for (const requirement of nodeRequirements(volume))
       requirement.values = (requirement.values ?? []).map((name) =>
-        isNodeMissing(name) ? replacementNode(name) : name,
+        isNodeMissing(name) ? assignReplacementNode(name) : name,
       );
     return undefined;
   });

@@ -92,9 +92,9 @@ export class ComponentCaller {
    */
   async #connect(name: string): Promise<WireClient> {
     const client = this.#getClient(name);
-    const probe = name === 'supervisor' ? 'supervisor.status' : 'debug.ready';
+    const probeMethod = name === 'supervisor' ? 'supervisor.status' : 'debug.ready';
     if (!client.connected)
-      await client.request(probe, { head: {}, payload: noBytes }, { deadlineMs: connectTimeoutMs });
+      await client.request(probeMethod, { head: {}, payload: noBytes }, { deadlineMs: connectTimeoutMs });
     return client;
   }
 

@@ -22,7 +22,7 @@ export interface OpenFile {
   close(): Promise<void>;
 }
 
-const reasons: Readonly<Record<string, string>> = {
+const errnoMessages: Readonly<Record<string, string>> = {
   ENOENT: 'no such file or directory',
   ENOTDIR: 'no such directory',
   EACCES: 'permission denied',
@@ -35,7 +35,7 @@ function rethrowAsUsageError(action: string): (error: unknown) => never {
   return (error) => {
     const { syscall, message } = propertiesOf(error);
     if (syscall === undefined) throw error;
-    throw new UsageError(`cannot ${action}: ${reasons[codeOf(error)] ?? message}`);
+    throw new UsageError(`cannot ${action}: ${errnoMessages[codeOf(error)] ?? message}`);
   };
 }
 
@@ -59,27 +59,27 @@ export async function openFile(path: string): Promise<OpenFile> {
 }
 
 /** Unpacks into an unlinked file, so that the OS frees it even if this process is killed. */
-async function gunzipToTempFile(path: string, packed: FileHandle): Promise<FileHandle> {
+async function gunzipToTempFile(path: string, gzipHandle: FileHandle): Promise<FileHandle> {
   const createUnlinkedFile = async (folder: string) => {
     const name = partialPathOf(join(folder, 'kubelab'));
     return open(name, 'wx+', 0o600).then((handle) => rm(name).then(() => handle));
   };
   const handleError = rethrowAsUsageError(`unpack ${path}`);
   // Prefers the backup's directory to the system's temporary directory, which is often a tmpfs.
-  const plain = await createUnlinkedFile(dirname(path))
+  const tempHandle = await createUnlinkedFile(dirname(path))
     .catch(() => createUnlinkedFile(tmpdir()))
     .catch(handleError);
   try {
     await pipeline(
-      packed.createReadStream({ start: 0 }),
+      gzipHandle.createReadStream({ start: 0 }),
       createGunzip({ chunkSize: 256 * 1024 }),
       async (chunks) => {
-        for await (const chunk of chunks) await plain.writeFile(chunk);
+        for await (const chunk of chunks) await tempHandle.writeFile(chunk);
       },
     );
-    return plain;
+    return tempHandle;
   } catch (error) {
-    await plain.close();
+    await tempHandle.close();
     if (codeOf(error).startsWith('Z_')) throw new UsageError(`${path} is damaged: ${messageOf(error)}`);
     return handleError(error);
   }

@@ -21,7 +21,7 @@ const waitMs = 120_000;
  * The restore has succeeded once etcd is serving again. After that, resume() waits this long for the other
  * components, and then only warns.
  */
-const readyMs = 45_000;
+const readyTimeoutMs = 45_000;
 const admitTimeoutMs = 15_000;
 const pollMs = 150;
 
@@ -112,8 +112,8 @@ export class RunningClusterDriver implements RestoreDriver {
     };
   }
 
-  async revision(): Promise<number> {
-    return Math.max(0, ...(await Promise.all(this.#members.map((name) => this.#revisionOf(name)))));
+  async fetchRevision(): Promise<number> {
+    return Math.max(0, ...(await Promise.all(this.#members.map((name) => this.#fetchRevision(name)))));
   }
 
   async halt({ killsPods }: { readonly killsPods: boolean }): Promise<void> {
@@ -131,11 +131,11 @@ export class RunningClusterDriver implements RestoreDriver {
     const leaderElectedNames = working.filter(({ kind }) => descriptionOf(kind).usesLeaderElection).map(({ name }) => name);
     // A backup of another version also restarts the apiservers, which create their built-in objects at start.
     const { isFromThisRelease, minors } = this.#backup;
-    const restarted =
+    const namesToRestart =
       isFromThisRelease && minors.saved === minors.newMinor ? leaderElectedNames : [...apiservers, ...leaderElectedNames];
     this.#componentsToAwait = [...apiservers, ...leaderElectedNames, ...(killsPods ? this.#nodes : [])];
     await Promise.all([
-      this.#controlComponents('restart', restarted, {
+      this.#controlComponents('restart', namesToRestart, {
         text: 'restarts the components that have cached the old state',
       }),
       killsPods && this.#killPods(),
@@ -157,12 +157,12 @@ export class RunningClusterDriver implements RestoreDriver {
       this.#waitForStatus(
         name,
         'join the restored store',
-        async ({ ready }) => ready === true && (await this.#revisionOf(name)) >= revision,
+        async ({ ready }) => ready === true && (await this.#fetchRevision(name)) >= revision,
       ),
     );
     const isReady = async (name: string) => (await this.#caller.query(name, 'debug.ready')) === true;
     await runAllToCompletion(this.#componentsToAwait, async (name) => {
-      if (!(await this.#pollUntil(readyMs, () => isReady(name))))
+      if (!(await this.#pollUntil(readyTimeoutMs, () => isReady(name))))
         this.#host.terminal.progress(`warning: ${name} is not ready yet; see 'kubelab status'`);
     });
   }
@@ -178,9 +178,9 @@ export class RunningClusterDriver implements RestoreDriver {
   async #admitMembers(names: readonly string[]): Promise<void> {
     if (!this.#hasContainers) return;
     await this.#controlComponents('admit', names, { text: `admits ${names.join(', ')} for a restore` });
-    const responds = async (name: string) => (await this.#caller.query(name, 'debug.ready')) !== undefined;
+    const isResponding = async (name: string) => (await this.#caller.query(name, 'debug.ready')) !== undefined;
     // A timeout is ignored here: prepare() checks the member's status next, and reports what to do.
-    await runAllToCompletion(names, (name) => this.#pollUntil(admitTimeoutMs, () => responds(name)));
+    await runAllToCompletion(names, (name) => this.#pollUntil(admitTimeoutMs, () => isResponding(name)));
   }
 
   /**
@@ -231,7 +231,7 @@ export class RunningClusterDriver implements RestoreDriver {
     return (await this.#supervisor.status()).components.filter(({ name }) => names.includes(name));
   }
 
-  async #revisionOf(name: string): Promise<number> {
+  async #fetchRevision(name: string): Promise<number> {
     return Number(valueAt(await this.#caller.query(name, 'store.status', 1_000), 'header', 'revision') ?? 0);
   }
 

@@ -70,12 +70,12 @@ async function downloadSnapshot(caller: ComponentCaller, member: string, seriali
   const head = propertiesOf((await messages.next()).value?.head);
   const [revision, bytes] = [Number(head.revision), Number(head.bytes)];
   async function* readChunks() {
-    let received = 0;
+    let receivedBytes = 0;
     for await (const { payload } of messages) {
-      received += payload.byteLength;
+      receivedBytes += payload.byteLength;
       yield payload;
     }
-    if (received !== bytes) throw new CallFailed(`${member} sent ${received} of ${bytes} bytes; try again`);
+    if (receivedBytes !== bytes) throw new CallFailed(`${member} sent ${receivedBytes} of ${bytes} bytes; try again`);
   }
   const damagedError = () => new CallFailed(`${member} sent a damaged snapshot; try again`);
   return { member, revision, bytes, chunks: verifyTrailingHash(readChunks(), damagedError) };
@@ -113,7 +113,7 @@ export async function listVolumes(
   }
 }
 
-export async function respondingNodes({ knownCluster, caller }: BackupSource): Promise<string[]> {
+export async function findRespondingNodes({ knownCluster, caller }: BackupSource): Promise<string[]> {
   const nodes = instanceNames(knownCluster.cluster, 'kubelet');
   const responses = await Promise.all(nodes.map((node) => caller.query(node, 'debug.ready')));
   return nodes.filter((_, index) => responses[index] !== undefined);

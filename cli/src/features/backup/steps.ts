@@ -16,7 +16,7 @@ export interface RestoreDriver {
   /** Returns the volumes of that node, or of any node if `node` is undefined. */
   volumes(node: string | undefined): Omit<VolumeFolders, 'read'>;
   /** Returns the highest revision that a member reports, or 0. */
-  revision(): Promise<number>;
+  fetchRevision(): Promise<number>;
   /**
    * Stops the fenced members of the old store, and resets all components that cache its state. With
    * `killsPods`, no pod runs afterwards.
@@ -85,7 +85,7 @@ export async function runRestore(
   interruptSignal.addEventListener('abort', () =>
     progress('the restore cannot be undone, so it continues; a second Ctrl-C leaves it unfinished'),
   );
-  const highestRevision = Math.max(keys.revision, await site.revision());
+  const highestRevision = Math.max(keys.revision, await site.fetchRevision());
   try {
     progress('stop the old etcd cluster');
     await runAllToCompletion(members, (name) => site.getMember(name).fence(id));

@@ -52,7 +52,7 @@ export function stoppedClusterDriver(host: CommandHost, cluster: ClusterOptions)
     prepare: async () => instanceNames(cluster, 'etcd-raft'),
     getMember: (name) => createLocalMember(host, cluster, name),
     volumes: () => volumes,
-    revision: async () => 0,
+    fetchRevision: async () => 0,
     halt: async ({ killsPods }) => {
       await writeCluster(world, withSettledMembers(cluster));
       // If the supervisor was killed, pods may still be running, unless they ran in the cluster's private

@@ -16,7 +16,7 @@ export interface VolumeSource {
   /** Streams a volume's tar entries from a node's kubelet. */
   read(node: string, head: { volume: string; recordedPath: string | undefined }): AsyncIterable<Message>;
   /** Returns the PersistentVolumes that exist now. */
-  present(): Promise<readonly PersistentVolume[]>;
+  listVolumes(): Promise<readonly PersistentVolume[]>;
 }
 
 function titleOf({ metadata, spec }: PersistentVolume): string {
@@ -48,7 +48,7 @@ export class VolumeSaver {
   async *readEntries(volumes: readonly PersistentVolume[]): AsyncGenerator<Uint8Array> {
     for (const volume of volumes) yield* this.#readVolume(volume);
     if (volumes.length === 0) return;
-    const staying = (await this.#source.present()).filter((volume) => !isBeingDeleted(volume));
+    const staying = (await this.#source.listVolumes()).filter((volume) => !isBeingDeleted(volume));
     const remainingNames = new Set(staying.map(({ metadata }) => metadata.name));
     for (const volume of volumes)
       if (!isBeingDeleted(volume) && !remainingNames.has(volume.metadata.name))

@@ -29,10 +29,10 @@ export function volumesInUserNamespace(
       env: host.childEnv,
       workingDirectory: host.root,
     });
-    const pieces = entries?.[Symbol.asyncIterator]();
+    const chunks = entries?.[Symbol.asyncIterator]();
     return new Promise<number>((resolve, reject) => {
       const sendNext = async () => {
-        const { value } = (await pieces?.next()) ?? {};
+        const { value } = (await chunks?.next()) ?? {};
         child.send({ piece: value && Buffer.from(value).toString('base64') });
       };
       child.on('message', (message) => {

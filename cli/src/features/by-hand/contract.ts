@@ -36,7 +36,7 @@ export interface ComponentFacts {
   /** Undefined if the component is not running. */
   readonly pid?: number | undefined;
   /** Undefined if the component is not running or does not respond. */
-  readonly status?: Reply | undefined;
+  readonly status?: ReportedStatus | undefined;
   readonly certificateDefect?: string | undefined;
   /** A port of the component that another program is using. */
   readonly takenPort?: number | undefined;
@@ -44,7 +44,7 @@ export interface ComponentFacts {
   readonly lastError?: string | undefined;
 }
 
-export interface Reply {
+export interface ReportedStatus {
   readonly ready: boolean;
   readonly role: string;
 }

@@ -32,7 +32,7 @@ export async function readByHandCluster(
   );
 }
 
-export async function requireByHand(host: CommandHost, directory: string): Promise<ClusterOptions> {
+export async function requireByHandCluster(host: CommandHost, directory: string): Promise<ClusterOptions> {
   const cluster = await readByHandCluster(host, directory);
   if (cluster !== undefined) return cluster;
   throw new UsageError("there are no certificates yet; step 1 creates them: 'kubelab by-hand certificates'");
@@ -50,7 +50,7 @@ export async function changeCluster(
   const { world } = host;
   const lock = await lockCluster(host, directory, { holder: "'kubelab by-hand'", advice: 'Try again' });
   try {
-    const cluster = change(await requireByHand(host, directory));
+    const cluster = change(await requireByHandCluster(host, directory));
     await writeCluster(world, cluster);
     await writePeerFiles(world, layoutOf(cluster), () => clusterPaths(directory).pki);
     await writeKubeconfig(world, cluster);

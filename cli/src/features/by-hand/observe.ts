@@ -19,11 +19,11 @@ import type { TlsMaterial } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
 import type { CommandHost } from '../../host/command-host.js';
 import { findCertificateDefect } from './certificate-defect.js';
-import type { ComponentFacts, ClusterFacts, Reply } from './contract.js';
-import { readLines, logPaths, requireByHand } from './folder.js';
+import type { ComponentFacts, ClusterFacts, ReportedStatus } from './contract.js';
+import { readLines, logPaths, requireByHandCluster } from './folder.js';
 import { isListening } from './listening.adapter.js';
 import { withAllComponents, isAdded, manifestPath, possibleInstances, requireInstance } from './plan.js';
-import { findDependencyProblem, problemsOf } from './problems.js';
+import { findDependencyProblem, findProblems } from './problems.js';
 import { findComponentProcesses } from './processes.adapter.js';
 
 /** The timeout for a component's response. A process that has just started must open its port within it. */
@@ -78,15 +78,15 @@ export async function observeCluster(host: CommandHost, cluster: ClusterOptions)
 /**
  * Throws UsageError with the remedy unless a component of that kind is running, and the store has a quorum.
  */
-export async function requireKind(
+export async function requireRunningKind(
   host: CommandHost,
   directory: string,
   kind: 'etcd-raft' | 'apiserver',
 ): Promise<ClusterOptions> {
-  const cluster = await requireByHand(host, directory);
+  const cluster = await requireByHandCluster(host, directory);
   const facts = await observeMachine(host, cluster);
   const problem = facts.adminCertDefect
-    ? problemsOf(facts)[0]
+    ? findProblems(facts)[0]
     : findDependencyProblem(facts, 'this command', [kind]);
   if (problem !== undefined) throw new UsageError(problem);
   return cluster;
@@ -124,7 +124,7 @@ export async function queryInstance(
   cluster: ClusterOptions,
   instance: Instance,
   deadlineMs = responseTimeoutMs,
-): Promise<Reply | undefined> {
+): Promise<ReportedStatus | undefined> {
   const addresses = [reachableAddress(cluster, instance, 'wire')];
   const tls = await loadAdminTls(host, cluster);
   const client = dialWire(host.wireContext('kubelab'), { addresses, tls, to: instance.name });

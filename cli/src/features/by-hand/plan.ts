@@ -60,7 +60,7 @@ export function withInstance(
 
 export function layoutOf(cluster: ClusterOptions): ClusterLayout {
   const defaultLayout = processDeployment(cluster);
-  return { ...defaultLayout, peersIn: 'flagsAndFile', settings: { ...defaultLayout.settings, supervisor: undefined } };
+  return { ...defaultLayout, peerFlagsMode: 'flagsAndFile', settings: { ...defaultLayout.settings, supervisor: undefined } };
 }
 
 export type Flag = readonly [name: string, value: string | true];
@@ -72,7 +72,7 @@ export interface LaunchOptions {
    */
   readonly root: string;
   /** Replaces 127.0.0.1 for the dashboard, so that a container can publish it. */
-  readonly pageHost?: string | undefined;
+  readonly dashboardHost?: string | undefined;
 }
 
 export function shortPath(root: string, path: string): string {
@@ -84,12 +84,12 @@ export function buildComponentFlags(cluster: ClusterOptions, instance: Instance,
   const defaultLayout = layoutOf(cluster);
   const layout: ClusterLayout = {
     ...defaultLayout,
-    pki: shortPath(options.root, defaultLayout.pki),
+    pkiDirectory: shortPath(options.root, defaultLayout.pkiDirectory),
     dataDirectory: (component) => shortPath(options.root, defaultLayout.dataDirectory(component)),
     listen: (component, port) => {
       const address = defaultLayout.listen(component, port);
       const isDashboardHttp = component.description.kind === 'dashboard' && port === 'plain';
-      return isDashboardHttp && options.pageHost ? address.replace('127.0.0.1', options.pageHost) : address;
+      return isDashboardHttp && options.dashboardHost ? address.replace('127.0.0.1', options.dashboardHost) : address;
     },
   };
   return flagsOf(layout, instance);

@@ -4,7 +4,7 @@
 import { dependenciesOf, descriptionOf } from '@kubelab/topology';
 import type { ComponentFacts, ClusterFacts } from './contract.js';
 import { controlPlaneKinds, firstMember, firstNode } from './plan.js';
-import { progressOf, startCommand } from './steps.js';
+import { findTutorialProgress, startCommand } from './steps.js';
 
 const isRunning = ({ pid }: ComponentFacts) => pid !== undefined;
 const logCommand = ({ name, isStatic }: ComponentFacts) =>
@@ -17,18 +17,18 @@ export function factsOf({ components }: ClusterFacts, name: string): ComponentFa
 }
 
 /** Returns all problems, causes before their consequences. Each sentence ends with the remedy. */
-export function problemsOf(facts: ClusterFacts): string[] {
+export function findProblems(facts: ClusterFacts): string[] {
   if (facts.adminCertDefect !== undefined) return [describeCertificateProblem(facts.adminCertDefect)];
-  const { nextStep, skipped } = progressOf(facts);
+  const { nextStep, skipped } = findTutorialProgress(facts);
   const isInNextStep = ({ name }: ComponentFacts) => nextStep?.command.split(' ').includes(name) === true;
   const addedComponents = facts.components.filter(({ isAdded }) => isAdded);
   const problems = [
     ...facts.components.map(
       ({ certificateDefect }) => certificateDefect && describeCertificateProblem(certificateDefect),
     ),
-    ...[...addedComponents, ...facts.components.filter(isInNextStep)].map(portProblem),
-    quorumProblem(facts),
-    ...addedComponents.map((component) => processProblem(facts, component)),
+    ...[...addedComponents, ...facts.components.filter(isInNextStep)].map(findPortProblem),
+    findQuorumProblem(facts),
+    ...addedComponents.map((component) => findProcessProblem(facts, component)),
     ...skipped.map(
       ({ number, title, without, command }) =>
         `step ${number} (${title}) was skipped, so ${without}: '${command}'`,
@@ -42,7 +42,7 @@ export function startProblem(facts: ClusterFacts, component: ComponentFacts): st
   const { name, kind, isAdded } = component;
   const defect = facts.adminCertDefect ?? component.certificateDefect;
   if (defect !== undefined) return describeCertificateProblem(defect);
-  if (component.takenPort !== undefined) return portProblem(component);
+  if (component.takenPort !== undefined) return findPortProblem(component);
   if (kind === 'etcd-raft')
     return isAdded || name === firstMember
       ? undefined
@@ -65,7 +65,7 @@ export function staticPodProblem(facts: ClusterFacts, selectedComponents: readon
   // Treats the chosen components as running, because the kubelet will start them from their manifests.
   const components = facts.components.map((candidate) => (selectedComponents.includes(candidate) ? { ...candidate, pid: 0 } : candidate));
   const problems = selectedComponents.map((component) => startProblem({ ...facts, components }, component));
-  return problems.find((problem) => problem !== undefined) ?? quorumProblem({ components });
+  return problems.find((problem) => problem !== undefined) ?? findQuorumProblem({ components });
 }
 
 /**
@@ -83,10 +83,10 @@ export function findDependencyProblem(
     if (firstInstance !== undefined && !instances.some(isRunning))
       return `${dependent} needs ${kind === 'etcd-raft' ? 'etcd' : `an ${kind}`}, which is not running: '${restartCommand(firstInstance)}'`;
   }
-  return kinds.length === 0 ? undefined : quorumProblem(facts);
+  return kinds.length === 0 ? undefined : findQuorumProblem(facts);
 }
 
-export function quorumProblem({ components }: ClusterFacts): string | undefined {
+export function findQuorumProblem({ components }: ClusterFacts): string | undefined {
   const voters = components.filter(
     ({ kind, isAdded, isLearner }) => kind === 'etcd-raft' && isAdded && !isLearner,
   );
@@ -103,12 +103,12 @@ function describeCertificateProblem(defect: string): string {
   return `${defect}: 'kubelab by-hand certificates' replaces missing and invalid files`;
 }
 
-function portProblem({ name, takenPort }: ComponentFacts): string | undefined {
+function findPortProblem({ name, takenPort }: ComponentFacts): string | undefined {
   if (takenPort === undefined) return undefined;
   return `port ${takenPort}, which ${name} needs, is in use: stop the program that listens on it (see 'ss -ltnp'), or start over with another --port`;
 }
 
-function processProblem(facts: ClusterFacts, component: ComponentFacts): string | undefined {
+function findProcessProblem(facts: ClusterFacts, component: ComponentFacts): string | undefined {
   const { name, pid, status, isStatic, isLearner, lastError } = component;
   if (pid === undefined && isStatic)
     return facts.components.some((other) => other.name === firstNode && isRunning(other))
@@ -120,7 +120,7 @@ function processProblem(facts: ClusterFacts, component: ComponentFacts): string 
     return `${name} is not running${lastError === undefined ? '' : ` (${lastError})`}: '${startCommand(name)}'`;
   if (status === undefined)
     return `${name} is running but not responding. It may be paused, or have certificates from another CA: 'kubelab by-hand kill ${name}', then start it`;
-  if (status.ready || quorumProblem(facts) !== undefined) return undefined;
+  if (status.ready || findQuorumProblem(facts) !== undefined) return undefined;
   return (
     findDependencyProblem(facts, name, dependenciesOf(descriptionOf(component.kind))) ??
     `${name} is not ready; if this persists, check its log: '${logCommand(component)}'`

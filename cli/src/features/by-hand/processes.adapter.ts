@@ -1,6 +1,6 @@
 import { readdir, readFile, readlink, realpath } from 'node:fs/promises';
 import { basename, dirname, resolve } from 'node:path';
-import { parseInstanceName, programOf } from '@kubelab/topology';
+import { parseInstanceName, programPathOf } from '@kubelab/topology';
 
 export interface ComponentProcess {
   readonly name: string;
@@ -45,9 +45,9 @@ async function identifyProcess(
   if (certificatePath === undefined || instance === undefined) return undefined;
   // Checks the first argument to skip a pod's shim, whose command line also contains the program.
   const program = splitArgs.find((word) => !word.startsWith('-'));
-  if (program?.endsWith(programOf(instance.description.kind)) !== true) return undefined;
-  const pki = dirname(resolve(await readlink(`/proc/${pid}/cwd`), certificatePath));
-  if ((await realpath(dirname(pki))) !== directory) return undefined;
+  if (program?.endsWith(programPathOf(instance.description.kind)) !== true) return undefined;
+  const pkiDirectory = dirname(resolve(await readlink(`/proc/${pid}/cwd`), certificatePath));
+  if ((await realpath(dirname(pkiDirectory))) !== directory) return undefined;
   const variables = (await readFile(`/proc/${pid}/environ`, 'utf8')).split('\0');
   return { name: instance.name, pid, isInPod: variables.some((text) => text.startsWith('KUBELAB_MOUNTS=')) };
 }

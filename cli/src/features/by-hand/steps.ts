@@ -90,18 +90,18 @@ export interface PendingStep extends Step {
 }
 
 /** Returns the step after the last completed one, and any required earlier steps that were skipped. */
-export function progressOf(facts: ClusterFacts): {
+export function findTutorialProgress(facts: ClusterFacts): {
   readonly nextStep: PendingStep | undefined;
   readonly skipped: PendingStep[];
 } {
   const commands = steps.map(({ nextCommand }) => nextCommand(facts));
   const lastDoneNumber = commands.lastIndexOf(undefined) + 1;
-  const pending = steps.flatMap((step, index) => {
+  const pendingSteps = steps.flatMap((step, index) => {
     const command = commands[index];
     return command === undefined ? [] : [{ ...step, number: index + 1, command }];
   });
   return {
-    nextStep: pending.find(({ number }) => number > lastDoneNumber),
-    skipped: pending.filter(({ number, without }) => number < lastDoneNumber && without !== undefined),
+    nextStep: pendingSteps.find(({ number }) => number > lastDoneNumber),
+    skipped: pendingSteps.filter(({ number, without }) => number < lastDoneNumber && without !== undefined),
   };
 }

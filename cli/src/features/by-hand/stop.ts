@@ -36,18 +36,18 @@ export async function terminateProcess(
   graceMs: number,
 ): Promise<void> {
   const { processes, clock, timers } = world;
-  const reference = await processes.reference(pid);
-  if (reference === undefined) return;
+  const processRef = await processes.referenceOf(pid);
+  if (processRef === undefined) return;
   const exitsWithin = async (limitMs: number) => {
     const deadlineAtMs = clock.monotonicMs() + limitMs;
-    while (await processes.isAlive(reference)) {
+    while (await processes.isAlive(processRef)) {
       if (clock.monotonicMs() > deadlineAtMs) return false;
       await timers.sleep(pollMs);
     }
     return true;
   };
-  if (graceMs > 0 && (await processes.signal(reference, 'SIGTERM')) && (await exitsWithin(graceMs))) return;
-  await processes.signal(reference, 'SIGKILL');
+  if (graceMs > 0 && (await processes.signal(processRef, 'SIGTERM')) && (await exitsWithin(graceMs))) return;
+  await processes.signal(processRef, 'SIGKILL');
   if (!(await exitsWithin(killTimeoutMs)))
     throw new UsageError(`${name} (pid ${pid}) did not exit after SIGKILL`);
 }

@@ -51,7 +51,7 @@ export interface CheckReport {
   readonly notMended: readonly string[];
 }
 
-export function reportOf(results: {
+export function buildCheckReport(results: {
   readonly recorder: Recorder;
   readonly judgement: HistoryCheckResult;
   readonly seed: number;
@@ -68,20 +68,20 @@ export function reportOf(results: {
     .map((entry) => entry.returnedAtMs - entry.calledAtMs)
     .sort((a, b) => a - b);
   const quantile = (fraction: number) =>
-    round(latencies[Math.min(latencies.length - 1, Math.floor(latencies.length * fraction))] ?? 0);
+    roundToTenth(latencies[Math.min(latencies.length - 1, Math.floor(latencies.length * fraction))] ?? 0);
   return {
     verdict: finding !== undefined ? 'violation' : undecided.length > 0 ? 'undecided' : 'linearizable',
     seed,
-    seconds: round(seconds),
+    seconds: roundToTenth(seconds),
     operations: {
       answered: recorder.completedCount,
       unknownFate: recorder.unknown,
       refused: recorder.refusedCount,
       perSecond: Math.round(recorder.completedCount / seconds),
     },
-    latencyMs: { p50: quantile(0.5), p99: quantile(0.99), max: round(latencies.at(-1) ?? 0) },
+    latencyMs: { p50: quantile(0.5), p99: quantile(0.99), max: roundToTenth(latencies.at(-1) ?? 0) },
     checked: {
-      register: recorder.registers.length,
+      register: recorder.registerHistory.length,
       set: recorder.setHistory.length,
       txn: recorder.txns.length,
       leases: recorder.leases.length,
@@ -121,7 +121,7 @@ export function findLongestOutage(
   const fault = faults.find(
     (candidate) => candidate.atMs <= longestGap.atMs + longestGap.ms && candidate.untilMs >= longestGap.atMs,
   );
-  return { ms: round(longestGap.ms), atMs: round(longestGap.atMs), during: fault?.what ?? 'no fault' };
+  return { ms: roundToTenth(longestGap.ms), atMs: roundToTenth(longestGap.atMs), during: fault?.what ?? 'no fault' };
 }
 
 export function formatCheckReport(report: CheckReport): string[] {
@@ -158,6 +158,6 @@ function verdictLines(report: CheckReport): string[] {
   return lines;
 }
 
-function round(value: number): number {
+function roundToTenth(value: number): number {
   return Math.round(value * 10) / 10;
 }

@@ -17,7 +17,7 @@ export interface PlannedFault {
 }
 
 /** The time without faults at the beginning and at the end of the check. */
-const quietMs = 2_000;
+const faultFreeMs = 2_000;
 const pauseBetweenMs = { min: 1_000, spread: 2_000 };
 const faultDurationMs = { min: 500, spread: 2_500 };
 /** The share of faults that hit the leader. Faults of the other members hardly affect clients. */
@@ -37,13 +37,13 @@ export function planFaults(
 ): PlannedFault[] {
   const { durationMs, kinds, members } = options;
   const faults: PlannedFault[] = [];
-  for (let atMs = quietMs; kinds.length > 0; ) {
+  for (let atMs = faultFreeMs; kinds.length > 0; ) {
     const kind = kinds[random.int(kinds.length)];
     const member = members[random.int(members.length)];
     const target = random.next() < leaderProbability ? 'leader' : member;
     const activeMs = faultDurationMs.min + random.next() * faultDurationMs.spread;
     const direction = (['both', 'both', 'in', 'out'] as const)[random.int(4)] ?? 'both';
-    if (kind === undefined || target === undefined || atMs + activeMs + quietMs > durationMs) break;
+    if (kind === undefined || target === undefined || atMs + activeMs + faultFreeMs > durationMs) break;
     faults.push({ atMs, kind, target, activeMs, direction });
     atMs += activeMs + pauseBetweenMs.min + random.next() * pauseBetweenMs.spread;
   }

@@ -15,7 +15,7 @@ import { UsageError } from '@kubelab/terminal';
 import { WireError } from '@kubelab/wire';
 import { type Address, createSimulation, type TlsMaterial, type World } from '@kubelab/world';
 import type { CommandHost } from '../../host/command-host.js';
-import { type CheckReport, type InjectedFault, reportOf } from './metrics.js';
+import { type CheckReport, type InjectedFault, buildCheckReport } from './metrics.js';
 import { resolveFault, type FaultKind, type PlannedFault, planFaults } from './plan.js';
 
 const leaseClientCount = 2;
@@ -41,7 +41,7 @@ export interface CheckRequest {
   readonly picture: string;
 }
 
-export async function requireReady(supervisor: SupervisorClient): Promise<void> {
+export async function requireMembersReady(supervisor: SupervisorClient): Promise<void> {
   const { components: allComponents } = await supervisor.status();
   const unreadyMembers = allComponents
     .filter((component) => component.kind === 'etcd-raft' && !component.ready)
@@ -90,7 +90,7 @@ export class ConsistencyCheck {
   async run(): Promise<CheckReport> {
     const { host, request, seed, supervisorAddress, members, tls } = this.#dependencies;
     const startedAtMs = this.#startedAtMs;
-    this.#progress(
+    this.#printProgress(
       `seed ${seed}, ${request.clients} clients, faults: ${request.faults.join(', ') || 'none'}`,
     );
     const work = new AbortController();
@@ -109,23 +109,23 @@ export class ConsistencyCheck {
       healCommands = await engine.close();
     }
     const durationMs = this.#elapsedMs();
-    this.#progress('all faults are healed; waiting for the clients to finish');
+    this.#printProgress('all faults are healed; waiting for the clients to finish');
     work.abort();
     await Promise.race([Promise.all(clients), this.#world.timers.sleep(settleMs)]);
     await this.#waitForWatches();
     watching.abort();
     await Promise.race([Promise.all(watchers), this.#world.timers.sleep(settleMs)]);
     await this.#cleanUp();
-    this.#progress(`checking ${this.#recorder.revisions.length} responses`);
+    this.#printProgress(`checking ${this.#recorder.revisions.length} responses`);
     const disturbedAtMs = this.#injectedFaults.flatMap((fault) => [
       fault.atMs + startedAtMs,
       fault.untilMs + startedAtMs,
     ]);
     const leaseBounds = { lateToleranceMs: leaseLateMs, earlyToleranceMs: leaseEarlyMs, disturbedAtMs };
     const judgement = checkHistory(this.#recorder, leaseBounds);
-    const picture = await this.#writeDiagram(judgement.finding?.page);
+    const picture = await this.#writeDiagram(judgement.finding?.renderHtml);
     const faults = this.#injectedFaults;
-    return reportOf({
+    return buildCheckReport({
       recorder: this.#recorder,
       judgement,
       seed,
@@ -153,16 +153,16 @@ export class ConsistencyCheck {
   }
 
   /** Resolves when the fault is over. An interruption ends it early. */
-  async #inject(engine: TemporaryEngine, planned: PlannedFault): Promise<void> {
+  async #inject(engine: TemporaryEngine, plannedFault: PlannedFault): Promise<void> {
     const { supervisor, members } = this.#dependencies;
     const { components } = await supervisor.status();
     const leader = components.find(({ kind, role }) => kind === 'etcd-raft' && role === 'leader');
     const memberNames = members.map(({ name }) => name);
-    const resolvedFault = resolveFault(planned, memberNames, leader?.name);
+    const resolvedFault = resolveFault(plannedFault, memberNames, leader?.name);
     if (resolvedFault === undefined) return;
     const { fault, what } = resolvedFault;
-    const { kind, activeMs } = planned;
-    this.#progress(kind === 'kill' ? what : `${what} for ${(activeMs / 1000).toFixed(1)} s`);
+    const { kind, activeMs } = plannedFault;
+    this.#printProgress(kind === 'kill' ? what : `${what} for ${(activeMs / 1000).toFixed(1)} s`);
     const atMs = this.#elapsedMs();
     try {
       const { id } = await engine.inject(fault, { origin: 'command' });
@@ -173,7 +173,7 @@ export class ConsistencyCheck {
     } catch (error) {
       // Injection can fail while a member starts or exits. The fault may still have had an effect.
       if (!(error instanceof WireError)) throw error;
-      this.#progress(`${what} failed: ${error.message}`);
+      this.#printProgress(`${what} failed: ${error.message}`);
     }
     this.#injectedFaults.push({ atMs, untilMs: this.#elapsedMs(), what, kind });
   }
@@ -187,7 +187,7 @@ export class ConsistencyCheck {
     return this.#world.clock.monotonicMs() - this.#startedAtMs;
   }
 
-  #progress(line: string): void {
+  #printProgress(line: string): void {
     const seconds = (this.#elapsedMs() / 1000).toFixed(1);
     this.#dependencies.host.terminal.progress(`${seconds.padStart(6)} s  ${line}`);
   }

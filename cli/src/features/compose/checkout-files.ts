@@ -21,13 +21,13 @@ export class CheckoutFiles {
   readonly #topologyFile: string;
 
   /**
-   * `checkout` is the repository's path for this process, which may run in a container. `prefix` is
+   * `checkout` is the repository's path for this process, which may run in a container. `portPrefix` is
    * KUBELAB_PORT_PREFIX.
    */
-  constructor(host: Pick<CommandHost, 'world' | 'env'>, checkout: string, prefix: string) {
+  constructor(host: Pick<CommandHost, 'world' | 'env'>, checkout: string, portPrefix: string) {
     this.#host = host;
     this.#checkout = checkout;
-    this.#topologyFile = topologyFileOf(prefix);
+    this.#topologyFile = topologyFileOf(portPrefix);
   }
 
   readTopologyFile(): Promise<string> {
@@ -41,8 +41,8 @@ export class CheckoutFiles {
     for (const path of portPrefixes.map(topologyFileOf))
       if (!(await disk.exists(`${this.#checkout}/${path}`))) await this.write(path, emptyTopologyFile);
     if (this.#shellComposeFiles() !== '') return;
-    const present = await disk.list(this.#checkout);
-    const envLines = envTextToAppend(await this.#readOrEmpty('.env'), await this.#separator(), present);
+    const fileNames = await disk.list(this.#checkout);
+    const envLines = envTextToAppend(await this.#readOrEmpty('.env'), await this.#separator(), fileNames);
     if (envLines === '') return;
     // Appending, unlike replacing, preserves the file's owner, mode and links.
     const file = await disk.open(`${this.#checkout}/.env`, { create: true, mode: 0o644 });
@@ -52,7 +52,7 @@ export class CheckoutFiles {
     } finally {
       await file.close();
     }
-    if (!present.includes('.env')) await copyOwnership(this.#checkout, [`${this.#checkout}/.env`]);
+    if (!fileNames.includes('.env')) await copyOwnership(this.#checkout, [`${this.#checkout}/.env`]);
   }
 
   /** Writes a file in the folder for topology files. */

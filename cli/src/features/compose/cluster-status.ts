@@ -34,14 +34,14 @@ export async function fetchClusterStatus(host: CommandHost, knownCluster: KnownC
   const client = connectSupervisor(host.wireContext('kubelab'), cluster, tls);
   try {
     if (cluster.containers === true) await requireSupervisor(host, knownCluster);
-    const reported = await client.status();
-    if (cluster.containers !== true) return await withHostPids(reported);
+    const supervisorStatus = await client.status();
+    if (cluster.containers !== true) return await withHostPids(supervisorStatus);
     const addresses = new Map(components(cluster).map(({ name, listen }) => [name, addressText(listen)]));
-    const statuses = reported.components.map((component) => ({
+    const statuses = supervisorStatus.components.map((component) => ({
       ...component,
       address: addresses.get(component.name) ?? component.address,
     }));
-    return { ...reported, api: apiUrl(cluster), components: statuses };
+    return { ...supervisorStatus, api: apiUrl(cluster), components: statuses };
   } catch (error) {
     if (!(error instanceof NoSupervisor) || cluster.containers !== true) throw error;
     const statuses = await queryContainersDirectly(host, knownCluster);
@@ -102,8 +102,8 @@ async function queryContainersDirectly(
  */
 async function withHostPids({ pidNamespace, ...status }: ClusterStatus): Promise<ClusterStatus> {
   if (pidNamespace === undefined) return status;
-  const { pidsOutside } = await import('@kubelab/supervisor/pids');
-  const hostPids = await pidsOutside(pidNamespace);
+  const { hostPidsOf } = await import('@kubelab/supervisor/pids');
+  const hostPids = await hostPidsOf(pidNamespace);
   const components = status.components.map((component) => ({
     ...component,
     pid: component.pid === null ? null : (hostPids.get(component.pid) ?? null),

@@ -15,7 +15,7 @@ import {
   machineOf,
   mountedPathOf,
   nameOf,
-  programOf,
+  programPathOf,
   type Topology,
 } from '@kubelab/topology';
 import { tuningExpressions } from '../settings/tuning.js';
@@ -94,7 +94,7 @@ function buildComponentService(layout: ClusterLayout, instance: Instance): Compo
     fields: {
       '<<': '*component',
       entrypoint: admissionEntrypoint(name),
-      command: [programOf(description.kind), ...flags],
+      command: [programPathOf(description.kind), ...flags],
       healthcheck: { '<<': '*health', test: ['CMD', 'deploy/healthy.sh', name] },
       volumes,
       cap_add: capabilities,

@@ -45,18 +45,18 @@ export function findEnvSetting(text: string, name: string): { value: string; lin
   );
   const lines = text.split(/\r?\n/);
   const line = lines.findLastIndex((candidate) => pattern.test(candidate));
-  const [, doubleQuoted, single, plain] = pattern.exec(lines[line] ?? '') ?? [];
-  return line === -1 ? undefined : { value: doubleQuoted ?? single ?? plain ?? '', line };
+  const [, doubleQuoted, single, unquoted] = pattern.exec(lines[line] ?? '') ?? [];
+  return line === -1 ? undefined : { value: doubleQuoted ?? single ?? unquoted ?? '', line };
 }
 
 /**
  * Returns the text to append to .env, which is empty if Compose reads the topology file already. The last
- * assignment of a variable wins, so existing lines need no editing. `present` lists the file names in the
+ * assignment of a variable wins, so existing lines need no editing. `checkoutFiles` lists the file names in the
  * checkout's root.
  */
-export function envTextToAppend(text: string, separator: string, present: readonly string[]): string {
+export function envTextToAppend(text: string, separator: string, checkoutFiles: readonly string[]): string {
   const setting = findEnvSetting(text, 'COMPOSE_FILE');
-  const existingDefaults = defaultFiles.flatMap((candidates) => candidates.find((name) => present.includes(name)) ?? []);
+  const existingDefaults = defaultFiles.flatMap((candidates) => candidates.find((name) => checkoutFiles.includes(name)) ?? []);
   const addTopologyFile = (files: string) => withTopologyFile(files, separator, topologyFileExpression);
   // Recomputes a line that kubelab wrote for the main file alone: the user may have added an override file.
   const isDefault = setting === undefined || ['', addTopologyFile(existingDefaults[0] ?? '')].includes(setting.value);

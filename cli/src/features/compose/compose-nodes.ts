@@ -103,7 +103,7 @@ export function fieldsOnMachine(nodeNumber: number, { name, description }: Insta
   // The variables get a prefix, which kubelet.sh removes. An empty HTTPS_PROXY here would override the proxy
   // in ~/.docker/config.json.
   const proxyNames = proxyVariables.flatMap((variable) => [variable, variable.toLowerCase()]);
-  const proxies = proxyNames.map((variable) => [`SHELL_${variable}`, `\${${variable}:-}`]);
+  const proxyEntries = proxyNames.map((variable) => [`SHELL_${variable}`, `\${${variable}:-}`]);
   return {
     ...shared,
     entrypoint: [
@@ -116,7 +116,7 @@ export function fieldsOnMachine(nodeNumber: number, { name, description }: Insta
     environment: {
       '<<': '*environment',
       KUBELAB_RUNTIME: runtimeExpression,
-      ...Object.fromEntries(proxies),
+      ...Object.fromEntries(proxyEntries),
     },
     extends: { file: `${scriptsFolder}/rights.yml`, service: `\${KUBELAB_RUNTIME:-namespace}` },
     // Clears the default options of all components, so that those in rights.yml apply.

@@ -2,7 +2,7 @@ import { portExpression } from '@kubelab/supervisor/cluster';
 import { hostMountSecurityOptions } from './compose-nodes.js';
 import type { ComposeService } from './yaml-text.js';
 
-const published = (port: number, variable: string) => [`127.0.0.1:${portExpression(port, variable)}:${port}`];
+const loopbackPortMapping = (port: number, variable: string) => [`127.0.0.1:${portExpression(port, variable)}:${port}`];
 
 /**
  * The optional third-party services of the generated docker-compose.yml. Each starts only if its Compose
@@ -50,7 +50,7 @@ export const profileServices: readonly ComposeService[] = [
         'pki-prometheus:/pki:ro',
         'prometheus:/prometheus',
       ],
-      ports: published(9090, 'KUBELAB_PROMETHEUS_PORT'),
+      ports: loopbackPortMapping(9090, 'KUBELAB_PROMETHEUS_PORT'),
       networks: ['cluster'],
     },
   },
@@ -93,7 +93,7 @@ export const profileServices: readonly ComposeService[] = [
         './deploy/monitoring/grafana/provisioning:/etc/grafana/provisioning:ro',
         './deploy/monitoring/grafana/boards:/var/lib/grafana/dashboards:ro',
       ],
-      ports: published(3000, 'KUBELAB_GRAFANA_PORT'),
+      ports: loopbackPortMapping(3000, 'KUBELAB_GRAFANA_PORT'),
       networks: ['cluster'],
     },
   },

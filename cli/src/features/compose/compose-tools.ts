@@ -12,7 +12,7 @@ import {
   topologyOfFile,
   serializeTopology,
 } from '@kubelab/supervisor/containers';
-import { instancesOf, localPort, programOf, type Topology } from '@kubelab/topology';
+import { instancesOf, localPort, programPathOf, type Topology } from '@kubelab/topology';
 import { mountPoint } from '../../host/shared-directory.js';
 import { tuningEnvironment } from '../settings/tuning.js';
 import {
@@ -66,7 +66,7 @@ function setUpService(topology: Topology, variables: Variables): ComposeService 
       security_opt: hostMountSecurityOptions,
       environment: { '<<': '*environment', ...tuningEnvironment, ...variables },
       command: [
-        programOf('kubelab'),
+        programPathOf('kubelab'),
         '--data=/state',
         'set-up-containers',
         `--net=${netExpression}`,
@@ -118,7 +118,7 @@ function supervisorService(topology: Topology, variables: Variables): ComposeSer
     fields: {
       '<<': '*component',
       command: [
-        programOf('kubelab'),
+        programPathOf('kubelab'),
         '--data=/state',
         'supervise-containers',
         `--net=${netExpression}`,
@@ -159,7 +159,7 @@ function buildCliServices(variables: Variables): ComposeService[] {
         profiles: ['tools'],
         restart: 'no',
         ...hostFileAccess,
-        entrypoint: ['node', `/kubelab/${programOf('kubelab')}`, '--data', '/state'],
+        entrypoint: ['node', `/kubelab/${programPathOf('kubelab')}`, '--data', '/state'],
         command: ['status'],
         environment: { KUBELAB_COMMAND: 'docker compose run --rm kubelab', ...environment },
         volumes,

@@ -10,12 +10,12 @@ import type { PendingDockerWork } from './docker-note.js';
  * `oldServices` must be removed.
  */
 export function withDifference(
-  pending: PendingDockerWork,
+  pendingWork: PendingDockerWork,
   { oldServices, newServices }: { readonly oldServices: readonly string[]; readonly newServices: readonly string[] },
 ): PendingDockerWork {
   return {
-    start: newServices.filter((name) => pending.start.includes(name) || !oldServices.includes(name)),
-    remove: [...new Set([...pending.remove, ...oldServices])].filter((name) => !newServices.includes(name)),
+    start: newServices.filter((name) => pendingWork.start.includes(name) || !oldServices.includes(name)),
+    remove: [...new Set([...pendingWork.remove, ...oldServices])].filter((name) => !newServices.includes(name)),
   };
 }
 

@@ -31,12 +31,12 @@ export async function withNodeImages<T>(
     .map(({ name, listen }) =>
       dialWire(context, { addresses: [listen], tls: knownCluster.tls, to: name, silenceMaxMs }),
     );
-  const responding = async (client: WireClient) => {
+  const probeClient = async (client: WireClient) => {
     await client.request('debug.status', { head: {}, payload: noBytes }, { deadlineMs: responseTimeoutMs });
     return client;
   };
   try {
-    return await work(remoteImageManager(await Promise.any(clients.map(responding))));
+    return await work(createRemoteImageManager(await Promise.any(clients.map(probeClient))));
   } catch (error) {
     if (error instanceof AggregateError)
       throw new UsageError("images are stored on the nodes, but no node is responding; see 'kubelab status'");
@@ -46,7 +46,7 @@ export async function withNodeImages<T>(
   }
 }
 
-function remoteImageManager(client: WireClient): ImageManager {
+function createRemoteImageManager(client: WireClient): ImageManager {
   const callKubelet = async <Result>(method: string, head: object) =>
     (await client.request(method, { head, payload: noBytes }, { deadlineMs: operationTimeoutMs }))
       .head as Result;

@@ -11,7 +11,7 @@ interface ConfigOptions {
 }
 
 /** Returns the text of a prometheus.yml. */
-export function prometheusConfig({ comment, pki, jobs }: ConfigOptions): string {
+export function formatPrometheusConfig({ comment, pki, jobs }: ConfigOptions): string {
   const tlsConfig = {
     ca_file: `${pki}/ca.crt`,
     cert_file: `${pki}/prometheus.crt`,
@@ -35,7 +35,7 @@ export function prometheusConfig({ comment, pki, jobs }: ConfigOptions): string 
  * any topology.
  */
 export function prometheusFile(): string {
-  return prometheusConfig({
+  return formatPrometheusConfig({
     comment: [
       'Prometheus for docker-compose.yml (profile `monitoring`). The `set-up` container writes the target files.',
       'It is generated from packages/topology. `kubelab env prometheus` prints a configuration for a Prometheus on your machine.',

@@ -111,8 +111,8 @@ export async function writeHostFiles(
 async function hasSameCredentials({ disk }: World, path: string, newKubeconfig: string): Promise<boolean> {
   if (!(await disk.exists(path))) return false;
   const extractCredentials = (config: string): string[] => config.match(/https:[^\s"']+|[\w+/=]{100,}/g) ?? [];
-  const present = extractCredentials(new TextDecoder().decode(await disk.readFile(path)));
-  return extractCredentials(newKubeconfig).every((value) => present.includes(value));
+  const existingValues = extractCredentials(new TextDecoder().decode(await disk.readFile(path)));
+  return extractCredentials(newKubeconfig).every((value) => existingValues.includes(value));
 }
 
 /**

@@ -7,7 +7,7 @@ import { componentKinds, descriptionOf } from '@kubelab/topology';
  * precedence.
  */
 export function containerStart(): string {
-  const programs = componentKinds.flatMap((kind) => {
+  const caseBranches = componentKinds.flatMap((kind) => {
     const flags = memoryFlags(kind);
     const commands = exportCommands(allocatorOverrides(kind));
     if (flags.length > 0) commands.push(`set -- ${flags.join(' ')} "$@"`);
@@ -22,7 +22,7 @@ export function containerStart(): string {
   // Each export sets its variable only if it is still unset, so the per-component values must precede these
   // general defaults.
   const variables = exportCommands(allocatorSettings);
-  return ['#!/bin/sh', 'case $1 in', ...programs, 'esac', ...variables, 'exec node "$@"', ''].join('\n');
+  return ['#!/bin/sh', 'case $1 in', ...caseBranches, 'esac', ...variables, 'exec node "$@"', ''].join('\n');
 }
 
 function exportCommands(defaults: Readonly<Record<string, string>>): string[] {

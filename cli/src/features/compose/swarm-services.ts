@@ -5,7 +5,7 @@ import {
   flagsOf,
   type Instance,
   localPort,
-  programOf,
+  programPathOf,
   type Topology,
 } from '@kubelab/topology';
 import { tuningExpressions } from '../settings/tuning.js';
@@ -95,7 +95,7 @@ function commandOf(layout: ClusterLayout, instance: Instance): string[] {
   const flags = flagsOf(layout, instance)
     .filter(([flag]) => !withheld.flags.test(flag))
     .map(([flag, value]) => (value === true ? `--${flag}` : `--${flag}=${value}`));
-  return [programOf(instance.description.kind), ...flags];
+  return [programPathOf(instance.description.kind), ...flags];
 }
 
 /**

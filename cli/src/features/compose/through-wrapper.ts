@@ -60,9 +60,9 @@ async function inspectContainer(host: CommandHost, cluster: ClusterOptions, env:
     if (exitCode === 0) return new TextDecoder().decode(stdout).trim();
     throw new UsageError(`'docker ${args[0]}' failed: ${new TextDecoder().decode(stderr).trim()}`);
   };
-  const ports = [supervisorAddress(cluster), ...components(cluster).map(({ listen }) => listen)];
+  const addresses = [supervisorAddress(cluster), ...components(cluster).map(({ listen }) => listen)];
   const [containerId = ''] = (
-    await runDocker('ps', '--quiet', ...ports.map(({ port }) => `--filter=publish=${port}`))
+    await runDocker('ps', '--quiet', ...addresses.map(({ port }) => `--filter=publish=${port}`))
   ).split('\n');
   if (containerId === '') throw new UsageError(containersDownAdvice);
   const [container]: unknown[] = JSON.parse(await runDocker('inspect', containerId));

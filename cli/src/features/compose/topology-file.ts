@@ -55,7 +55,7 @@ export function topologyFile(baseTopology: FileTopology, cluster: InstanceOption
   const desiredServices = buildComponentServices(topology);
   const activeNames = desiredServices.map(({ name }) => name);
   const allNames = [...new Set([...baseServices.keys(), ...previousServices.active, ...previousServices.removed, ...activeNames])].sort();
-  const removed = allNames.filter((name) => !activeNames.includes(name));
+  const removedNames = allNames.filter((name) => !activeNames.includes(name));
   // Compose recreates the supervisor's container when its mounts change. Volumes of removed instances stay
   // mounted, so this happens only when an instance with a new name is added.
   const volumes = allNames
@@ -68,11 +68,11 @@ export function topologyFile(baseTopology: FileTopology, cluster: InstanceOption
     },
     { name: 'supervisor', fields: { volumes } },
     ...desiredServices.flatMap((service) => serviceOverride(service, baseServices.get(service.name))),
-    ...removed.map((name) => removedService(name, baseServices.has(name))),
+    ...removedNames.map((name) => buildRemovedService(name, baseServices.has(name))),
   ];
   return `${fileHeader}
 x-active: [${activeNames.join(', ')}]
-x-removed: [${removed.join(', ')}]
+x-removed: [${removedNames.join(', ')}]
 
 ${yamlAnchors}
 services:
@@ -91,7 +91,7 @@ function serviceOverride(desiredService: ComposeService, baseService: ComposeSer
     : [{ name: desiredService.name, fields: { command, volumes } }];
 }
 
-function removedService(name: string, isInBaseFile: boolean): ComposeService {
+function buildRemovedService(name: string, isInBaseFile: boolean): ComposeService {
   return {
     name,
     fields: {

@@ -57,7 +57,7 @@ export async function readApiserverFlags(world: World, flags: Flags, warn: Warn)
       serviceCidr: readServiceCidr(flags),
       nodePorts: { preferred: [], reserved: [], range },
       compactionIntervalMs: readCompactionInterval(flags.getString('etcd-compaction-interval', '5m0s')),
-      authorizationModes: readModes(flags),
+      authorizationModes: readAuthorizationModes(flags),
       defaultTolerationSeconds: flags.wholeNumber(
         'default-not-ready-toleration-seconds',
         tolerationSecondsDefault,
@@ -69,7 +69,7 @@ export async function readApiserverFlags(world: World, flags: Flags, warn: Warn)
           tolerationSecondsDefault,
         ),
       },
-      tokens: await readTokens(world, flags, warn),
+      tokens: await readTokenConfig(world, flags, warn),
       frontProxy: await readFrontProxy(world, flags, warn),
     },
     certificate: await readCertificate(world, flags),
@@ -89,7 +89,7 @@ function readServiceCidr(flags: Flags): string {
  * Rejects unsupported authorization modes, because silently ignoring a mode would give wrong results in tests
  * of permissions.
  */
-function readModes(flags: Flags): AuthorizationMode[] {
+function readAuthorizationModes(flags: Flags): AuthorizationMode[] {
   const modes = flags.getList('authorization-mode').map((name) => {
     const mode = authorizationModes.find((candidate) => candidate === name);
     if (mode !== undefined) return mode;
@@ -115,8 +115,8 @@ async function readPem({ disk }: World, path: string, pemType: keyof typeof pemP
 }
 
 async function readCertificate(world: World, flags: Flags): Promise<ApiserverSettings['certificate']> {
-  const certFile = flags.getString('tls-cert-file') || join(flags.required('cert-dir'), 'apiserver.crt');
-  const keyFile = flags.getString('tls-private-key-file') || join(flags.required('cert-dir'), 'apiserver.key');
+  const certFile = flags.getString('tls-cert-file') || join(flags.getRequired('cert-dir'), 'apiserver.crt');
+  const keyFile = flags.getString('tls-private-key-file') || join(flags.getRequired('cert-dir'), 'apiserver.key');
   const certPem = await readPem(world, certFile, 'certificate');
   const keyPem = await readPem(world, keyFile, 'private key');
   if (!new X509Certificate(certPem).checkPrivateKey(createPrivateKey(keyPem)))
@@ -128,7 +128,7 @@ async function readCertificate(world: World, flags: Flags): Promise<ApiserverSet
  * Reads the service account and static token flags. Unlike kubelab's native flags, kube-apiserver's flags
  * allow several key files, and an issuer that is not a URL.
  */
-async function readTokens(world: World, flags: Flags, warn: Warn): Promise<Tokens> {
+async function readTokenConfig(world: World, flags: Flags, warn: Warn): Promise<Tokens> {
   const tokenFile = flags.getString('token-auth-file');
   const defaults = await readTokenFlags(world, {
     tokenFile,
@@ -140,7 +140,7 @@ async function readTokens(world: World, flags: Flags, warn: Warn): Promise<Token
   const [issuer = defaults.issuer, ...otherIssuers] = flags.getAll('service-account-issuer');
   if (otherIssuers.length > 0) warn('only the first --service-account-issuer has an effect in kubelab');
   const audiences = flags.getList('api-audiences');
-  const signingKey = await readPem(world, flags.required('service-account-signing-key-file'), 'private key');
+  const signingKey = await readPem(world, flags.getRequired('service-account-signing-key-file'), 'private key');
   const publicKeys = await Promise.all(
     flags.getAll('service-account-key-file').map((path) => readPem(world, path, 'key')),
   );

@@ -7,7 +7,7 @@ import { apiserverFlags, type Environment, type Server, type Warn } from './cont
 import { GoFlags } from './go-flags.js';
 import { type ApiserverDependencies, startStandaloneApiserver } from './lone-apiserver.js';
 import { openEnvtestStore } from './store.adapter.js';
-import { readVariables } from './variables.js';
+import { readEnvtestVariables } from './variables.js';
 
 /** Long, so that envtest's own start timeout, which users can raise, expires first. */
 const readyTimeoutMs = 600_000;
@@ -32,7 +32,7 @@ export async function startKubeApiserver(
   const flags = new GoFlags(apiserverFlags, args, warn);
   const version = flags.getString('kubernetes-version') || undefined;
   const kubernetesVersion = readVersion('--kubernetes-version', version);
-  const components = await readVariables(env);
+  const components = await readEnvtestVariables(env);
   const settings = await readApiserverFlags(world, flags, warn);
   const audit = await readAuditFlags(
     world,

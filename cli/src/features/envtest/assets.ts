@@ -4,7 +4,7 @@ import { columns, shellQuote, UsageError } from '@kubelab/terminal';
 import { DiskError } from '@kubelab/world';
 import type { CommandHost } from '../../host/command-host.js';
 import { apiserverFlags, etcdFlags, type Flag } from './contract.js';
-import { readVariables } from './variables.js';
+import { readEnvtestVariables } from './variables.js';
 
 const scriptHeader = '#!/bin/sh\n# Written by `kubelab envtest`.\n';
 const scriptBytesMax = 64 * 1024;
@@ -29,17 +29,17 @@ export async function writeAssets(
     );
   // Validates the KUBELAB_ENVTEST_* variables now, because envtest would hide the apiserver's error output
   // later.
-  await readVariables(host.env);
-  const program = (name: string) => [host.node, join(host.root, 'dist', `${name}.mjs`)];
+  await readEnvtestVariables(host.env);
+  const commandFor = (name: string) => [host.node, join(host.root, 'dist', `${name}.mjs`)];
   const kubectlPath = await findInstalledKubectl(host);
   const version = kubernetesVersion === undefined ? [] : [`--kubernetes-version=${kubernetesVersion}`];
   const scripts = Object.entries({
-    etcd: helpScript(host, 'etcd', etcdFlags) + execLine(program('envtest-etcd')),
+    etcd: helpScript(host, 'etcd', etcdFlags) + execLine(commandFor('envtest-etcd')),
     'kube-apiserver':
       helpScript(host, 'kube-apiserver', apiserverFlags) +
-      execLine([...program('envtest-apiserver'), ...version]),
+      execLine([...commandFor('envtest-apiserver'), ...version]),
     // Unsets npm's INIT_CWD, so that kubelab resolves paths from the suite's folder.
-    kubectl: `unset INIT_CWD\n${execLine(kubectlPath === undefined ? [...program('kubelab'), 'envtest-kubectl'] : [kubectlPath])}`,
+    kubectl: `unset INIT_CWD\n${execLine(kubectlPath === undefined ? [...commandFor('kubelab'), 'envtest-kubectl'] : [kubectlPath])}`,
   });
   const directory =
     chosenDirectory === undefined

@@ -42,7 +42,7 @@ export class GoFlags<Name extends string> {
     return this.#values.get(name)?.at(-1) || fallback;
   }
 
-  required(name: Name): string {
+  getRequired(name: Name): string {
     if (this.getString(name) === '') throw new UsageError(`--${name} is required`, 2);
     return this.getString(name);
   }

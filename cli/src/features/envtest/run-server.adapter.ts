@@ -13,12 +13,12 @@ const stopTimeoutMs = 30_000;
  */
 export async function runServer(name: string, startServer: (warn: Warn) => Promise<Server>): Promise<void> {
   const print = (line: string) => void process.stderr.write(`${name} (kubelab): ${terminalLine(line)}\n`);
-  const parent = process.ppid;
+  const parentPid = process.ppid;
   const stopRequested = new Promise<unknown>((resolve) => {
     for (const signal of terminationSignals) process.on(signal, resolve);
     // Also stops if the process that reads stderr has closed the pipe.
     process.stderr.on('error', resolve);
-    setInterval(() => process.ppid === parent || resolve(undefined), parentPollMs);
+    setInterval(() => process.ppid === parentPid || resolve(undefined), parentPollMs);
   });
   void stopRequested.then(() =>
     setTimeout(() => {

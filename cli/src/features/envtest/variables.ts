@@ -10,7 +10,7 @@ import type { Environment } from './contract.js';
 type Components = Pick<StartOptions, 'controllers' | 'scheduler' | 'simulatedNodes' | 'faultObjects'>;
 
 /** Reads the variables KUBELAB_ENVTEST_*. Throws UsageError. */
-export async function readVariables(env: Environment): Promise<Components> {
+export async function readEnvtestVariables(env: Environment): Promise<Components> {
   const simulatedNodes = parseNodeCount(env.KUBELAB_ENVTEST_NODES || '0');
   // Simulated nodes turn on the controllers and the scheduler by default, because otherwise no pod would be
   // scheduled to the nodes.

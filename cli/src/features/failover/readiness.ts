@@ -34,7 +34,7 @@ export function hasFinished({ status }: Pod): boolean {
 }
 
 /** Says why a pod is not ready. */
-export function podState(pod: Pod): string {
+export function describePodState(pod: Pod): string {
   const { metadata, status } = pod;
   if (metadata.deletionTimestamp !== undefined) return 'terminating';
   const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
@@ -73,11 +73,11 @@ export function rolloutObstacle(workload: KubeObject): string | undefined {
   const { isObserved, desired, ready, updated } = rolloutProgress(workload);
   if (!isObserved) return 'its controller has not seen it yet';
   if (ready !== desired) return `${ready} of ${desired} pods are ready`;
-  return rollsOut(workload) && updated < desired ? `${updated} of ${desired} pods are updated` : undefined;
+  return updatesAllPods(workload) && updated < desired ? `${updated} of ${desired} pods are updated` : undefined;
 }
 
 /** Whether a change of the template replaces all pods. */
-export function rollsOut({ spec }: KubeObject): boolean {
+export function updatesAllPods({ spec }: KubeObject): boolean {
   return (
     valueAt(spec, 'updateStrategy', 'type') !== 'OnDelete' &&
     !valueAt(spec, 'updateStrategy', 'rollingUpdate', 'partition') &&

@@ -9,8 +9,8 @@ import {
   queryLastExitAtMs,
   type Recovery,
   type RecoveryReader,
-  recoveryFromIncident,
-  recoveryFromStatus,
+  createIncidentReader,
+  createStatusReader,
 } from '../incidents/recovery.js';
 import { withShortDeadline } from '../incidents/short-deadline.js';
 import { type ProbedWrites, WriteProbe } from './write-probe.js';
@@ -64,7 +64,7 @@ export async function prepareReport(
       writes ??= await probe?.stop();
       return pollUntil(({ restartLine }) => restartLine !== undefined);
     };
-    const recorded =
+    const recordedRecovery =
       previousExitAtMs === undefined
         ? undefined
         : await withHistory(
@@ -72,7 +72,7 @@ export async function prepareReport(
             dataDirectory,
             (history) =>
               observeRecovery(
-                recoveryFromIncident(withShortDeadline(history), {
+                createIncidentReader(withShortDeadline(history), {
                   victim: victim.name,
                   previousExitAtMs,
                   elapsedMs,
@@ -81,7 +81,7 @@ export async function prepareReport(
             historyTimeout,
           ).catch(ignoreNoHistory);
     const { succession, restartLine: back, source } =
-      recorded ?? (await observeRecovery(recoveryFromStatus(supervisor, victim, elapsedMs)));
+      recordedRecovery ?? (await observeRecovery(createStatusReader(supervisor, victim, elapsedMs)));
     return [
       ...(expectsSuccessor ? [succession ?? `no ${victim.kind} took over within ${waitMaxMs / 1_000} s`] : []),
       ...(writes === undefined ? [] : [describeWrites(writes)]),
@@ -116,11 +116,11 @@ function ignoreNoHistory(error: unknown): undefined {
 }
 
 /** Describes the writes that were sent from the kill until the new leader was known. */
-export function describeWrites({ count, failedCount, repeated, longestMs, hasLostWrite }: ProbedWrites): string {
+export function describeWrites({ count, failedCount, retriedCount, longestMs, hasLostWrite }: ProbedWrites): string {
   const failureText = failedCount === 0 ? 'none failed' : `${failedCount} failed`;
   const lossTexts = { true: 'an acknowledged write is LOST', false: 'none was lost' };
   const lossText = hasLostWrite === undefined ? 'etcd is not responding now' : lossTexts[`${hasLostWrite}`];
-  const retryNote = repeated === 0 ? '' : ` (${repeated} got no response and was retried)`;
+  const retryNote = retriedCount === 0 ? '' : ` (${retriedCount} got no response and was retried)`;
   return `${count} ${count === 1 ? 'write' : 'writes'} during the recovery: ${failureText}, ${lossText}, the slowest took ${formatSeconds(longestMs)}${retryNote}`;
 }
 

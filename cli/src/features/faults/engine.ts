@@ -71,15 +71,15 @@ async function tlsOfKubeconfig(host: CommandHost, file: string): Promise<TlsMate
     const value = isRecord(entry) ? entry[sectionName] : undefined;
     return isRecord(value) ? value : {};
   };
-  const pem = (value: unknown, field: string) => {
+  const decodePem = (value: unknown, field: string) => {
     if (typeof value === 'string') return Buffer.from(value, 'base64').toString();
     throw new UsageError(`${path} has no ${field}: use the kubeconfig that kubelab wrote`);
   };
   const user = firstEntry('users', 'user');
   return {
-    caPem: pem(firstEntry('clusters', 'cluster')['certificate-authority-data'], 'certificate-authority-data'),
-    certPem: pem(user['client-certificate-data'], 'client-certificate-data'),
-    keyPem: pem(user['client-key-data'], 'client-key-data'),
+    caPem: decodePem(firstEntry('clusters', 'cluster')['certificate-authority-data'], 'certificate-authority-data'),
+    certPem: decodePem(user['client-certificate-data'], 'client-certificate-data'),
+    keyPem: decodePem(user['client-key-data'], 'client-key-data'),
     identity: { commonName: 'kubernetes-admin', organizations: [] },
   };
 }

@@ -13,7 +13,7 @@ export interface ProbedWrites {
   readonly count: number;
   readonly failedCount: number;
   /** Writes whose response was lost, for example because the leader was killed. They were sent again. */
-  readonly repeated: number;
+  readonly retriedCount: number;
   readonly longestMs: number;
   /** Whether etcd lost the last acknowledged write. Undefined if etcd does not respond. */
   readonly hasLostWrite: boolean | undefined;
@@ -27,7 +27,7 @@ export class WriteProbe {
   #writeLoop: Promise<void> | undefined;
   #writeCount = 0;
   #failedCount = 0;
-  #repeated = 0;
+  #retriedCount = 0;
   #longestMs = 0;
   #lastAcknowledgedValue = 0;
 
@@ -52,7 +52,7 @@ export class WriteProbe {
     return {
       count: this.#writeCount,
       failedCount: this.#failedCount,
-      repeated: this.#repeated,
+      retriedCount: this.#retriedCount,
       longestMs: this.#longestMs,
       hasLostWrite: await this.#isLastWriteLost(),
     };
@@ -90,7 +90,7 @@ export class WriteProbe {
       } catch (error) {
         if (!(error instanceof StoreError)) throw error;
         if (!error.mayHaveExecuted) return false;
-        this.#repeated += 1;
+        this.#retriedCount += 1;
       }
     }
     return false;

@@ -33,7 +33,7 @@ export async function withImages<T>(
   const { world } = host;
   const selectedCluster = await selectCluster(world, dataDirectory);
   const cluster = selectedCluster?.cluster ?? (await readClusterOptions(world, dataDirectory));
-  requireImages(cluster);
+  requireImageStore(cluster);
   if (selectedCluster === undefined || cluster.containers !== true) return withLocalImages(host, dataDirectory, work);
   // In Docker Compose, the CLI's container mounts the nodes' image volume. Writing to it is much faster than
   // uploading to a kubelet.
@@ -94,7 +94,7 @@ async function readClusterOptions(world: World, dataDirectory: string): Promise<
   );
 }
 
-function requireImages({ runtime, containers, containerRuntimeEndpoint }: ClusterOptions): void {
+function requireImageStore({ runtime, containers, containerRuntimeEndpoint }: ClusterOptions): void {
   if (runtime !== 'namespace')
     throw new UsageError(
       containers === true

@@ -40,10 +40,10 @@ export async function latestKillReport(
     );
     if (kill !== undefined && kill.timeMs > latestSoFarMs) latestKill = { incident, kill };
   }
-  return latestKill && reportOf(latestKill.incident, latestKill.kill);
+  return latestKill && buildKillReport(latestKill.incident, latestKill.kill);
 }
 
-function reportOf(incident: Incident, kill: IncidentStep): KillReport {
+function buildKillReport(incident: Incident, kill: IncidentStep): KillReport {
   const handovers = incident.subjects.flatMap((subject) => {
     const exitSteps = exitStepsOf(incident, componentOf(subject) ?? '');
     const exitStep = exitSteps.find(({ causes }) => causes.some(({ step }) => step === kill.number));

@@ -39,7 +39,7 @@ export function restartText(victim: string, elapsedText: string): string {
 }
 
 /** Reads the incident of the victim's first exit after `previousExitAtMs`. Throws NoHistoryError if none appears. */
-export function recoveryFromIncident(
+export function createIncidentReader(
   queryHistory: QueryHistory,
   kill: { readonly victim: string; readonly previousExitAtMs: number; readonly elapsedMs: () => number },
 ): RecoveryReader {
@@ -62,7 +62,7 @@ export function recoveryFromIncident(
 }
 
 /** The fallback without history-0: polls the supervisor, which gives only upper bounds for the times. */
-export function recoveryFromStatus(
+export function createStatusReader(
   supervisor: { status(): Promise<{ readonly components: readonly ComponentStatus[] }> },
   victim: ComponentStatus,
   elapsedMs: () => number,

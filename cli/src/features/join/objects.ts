@@ -15,7 +15,7 @@ import type { JoinNetwork } from './site.js';
  * (https://kubernetes.io/docs/reference/setup-tools/kubeadm/implementation-details/).
  */
 
-const rbac = 'rbac.authorization.k8s.io';
+const rbacGroup = 'rbac.authorization.k8s.io';
 const bootstrapGroup = 'system:bootstrappers:kubeadm:default-node-token';
 const csrRolePrefix = 'system:certificates.k8s.io:certificatesigningrequests';
 
@@ -110,7 +110,7 @@ function rbacObjects(): KubeObject[] {
     ),
     ...configMapReadAccess(inKubeSystem('kubelet-config'), 'kubeadm:kubelet-config', nodesAndBootstrappers),
     {
-      apiVersion: `${rbac}/v1`,
+      apiVersion: `${rbacGroup}/v1`,
       kind: 'ClusterRole',
       metadata: { name: 'kubeadm:get-nodes' },
       rules: [getNodesRule],
@@ -125,10 +125,10 @@ function rbacObjects(): KubeObject[] {
       // Lets kube-proxy run with its kubelet's kubeconfig.
       ['kubelab:node-proxier', 'system:node-proxier', groups.nodes],
     ].map(([name = '', role = '', groupName = '']) => ({
-      apiVersion: `${rbac}/v1`,
+      apiVersion: `${rbacGroup}/v1`,
       kind: 'ClusterRoleBinding',
       metadata: { name },
-      roleRef: { apiGroup: rbac, kind: 'ClusterRole', name: role },
+      roleRef: { apiGroup: rbacGroup, kind: 'ClusterRole', name: role },
       subjects: [groupSubject(groupName)],
     })),
   ];
@@ -141,7 +141,7 @@ interface NamespacedName {
 
 /** Returns a Role and a RoleBinding that allow the subjects to read one ConfigMap. */
 function configMapReadAccess(configMapRef: NamespacedName, name: string, subjects: readonly object[]): KubeObject[] {
-  const commonFields = { apiVersion: `${rbac}/v1`, metadata: { namespace: configMapRef.namespace, name } };
+  const commonFields = { apiVersion: `${rbacGroup}/v1`, metadata: { namespace: configMapRef.namespace, name } };
   const rule: PolicyRule = {
     apiGroups: [''],
     resources: ['configmaps'],
@@ -150,7 +150,7 @@ function configMapReadAccess(configMapRef: NamespacedName, name: string, subject
   };
   return [
     { ...commonFields, kind: 'Role', rules: [rule] },
-    { ...commonFields, kind: 'RoleBinding', roleRef: { apiGroup: rbac, kind: 'Role', name }, subjects },
+    { ...commonFields, kind: 'RoleBinding', roleRef: { apiGroup: rbacGroup, kind: 'Role', name }, subjects },
   ];
 }
 
@@ -159,5 +159,5 @@ function buildConfigMap(metadata: NamespacedName, data: Readonly<Record<string, 
 }
 
 const inKubeSystem = (name: string): NamespacedName => ({ namespace: 'kube-system', name });
-const subject = (kind: string, name: string) => ({ apiGroup: rbac, kind, name });
+const subject = (kind: string, name: string) => ({ apiGroup: rbacGroup, kind, name });
 const groupSubject = (name: string) => subject('Group', name);

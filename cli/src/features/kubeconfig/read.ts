@@ -18,12 +18,12 @@ export async function readKubeconfig(
     if (typeof value === 'string') return value;
     throw new UsageError(`${path} has no ${listName}[0].${sectionName}.${name}: is it a kubelab kubeconfig?`);
   };
-  const pem = (listName: string, sectionName: string, name: string) =>
+  const readPem = (listName: string, sectionName: string, name: string) =>
     Buffer.from(readField(listName, sectionName, name), 'base64').toString();
   const tls = {
-    caPem: pem('clusters', 'cluster', 'certificate-authority-data'),
-    certPem: pem('users', 'user', 'client-certificate-data'),
-    keyPem: pem('users', 'user', 'client-key-data'),
+    caPem: readPem('clusters', 'cluster', 'certificate-authority-data'),
+    certPem: readPem('users', 'user', 'client-certificate-data'),
+    keyPem: readPem('users', 'user', 'client-key-data'),
   };
   const server = new URL(readField('clusters', 'cluster', 'server'));
   const contextCount = isRecord(config) && Array.isArray(config.contexts) ? config.contexts.length : 0;

@@ -47,18 +47,18 @@ export function probeApi(
       const { items } = await client.for<Service>(serviceKind).list({}, { signal });
       return servicesWithoutEndpoints(client, items, { signal });
     };
-    const reading = withQueryTimeout(host.world, readServices, timeoutMs).then(
+    const pendingRead = withQueryTimeout(host.world, readServices, timeoutMs).then(
       (result) => ('value' in result ? result.value : undefined),
       (error: unknown) => {
         if (!(error instanceof ApiError)) throw error;
         return undefined;
       },
     );
-    const quickRead = withQueryTimeout(host.world, () => reading, failureTimeoutMs);
+    const quickRead = withQueryTimeout(host.world, () => pendingRead, failureTimeoutMs);
     const { components } = await status;
     if (!mayServe(components)) return undefined;
     const result = await quickRead;
-    return 'value' in result || !mayBlockReads(components) ? reading : undefined;
+    return 'value' in result || !mayBlockReads(components) ? pendingRead : undefined;
   });
 }
 
@@ -94,12 +94,12 @@ function quorumOf(components: readonly Component[]): Quorum {
 }
 
 /**
- * `responds` is true if an apiserver has just served a consistent read, which proves that etcd has a leader
+ * `apiResponds` is true if an apiserver has just served a consistent read, which proves that etcd has a leader
  * and a quorum.
  */
 export function assessHealth(
   { ready, components }: { readonly ready: boolean; readonly components: readonly Component[] },
-  responds: boolean,
+  apiResponds: boolean,
 ): Health {
   const ofKind = (wantedKind: Component['kind']) => components.filter(({ kind }) => kind === wantedKind);
   const notServing = (reason: string): Health => ({
@@ -107,7 +107,7 @@ export function assessHealth(
     text: `is not serving: ${reason}`,
   });
   const { voters, absentVoters, quorumSize, isLost } = quorumOf(components);
-  if (!responds && isLost) {
+  if (!apiResponds && isLost) {
     const commands = Object.entries({ stopped: 'start', paused: 'resume' }).flatMap(([wantedState, verb]) => {
       const names = absentVoters
         .filter(({ state, needsDocker }) => state === wantedState && needsDocker === undefined)
@@ -120,17 +120,17 @@ export function assessHealth(
   const busyNames = components.filter(({ mayBeBusy }) => mayBeBusy).map(({ name }) => name);
   if (busyNames.length > 0)
     return {
-      health: responds ? 'degraded' : 'notServing',
-      text: `${responds ? 'is degraded but serving' : 'did not respond in time'}; the machine is overloaded, so ${formatNames(busyNames)} may only be busy`,
+      health: apiResponds ? 'degraded' : 'notServing',
+      text: `${apiResponds ? 'is degraded but serving' : 'did not respond in time'}; the machine is overloaded, so ${formatNames(busyNames)} may only be busy`,
     };
-  if (!responds && voters.length > 0 && voters.every(({ role }) => role !== 'leader'))
+  if (!apiResponds && voters.length > 0 && voters.every(({ role }) => role !== 'leader'))
     return { ...notServing('etcd has not elected a leader'), health: 'noMajority' };
   if (ready)
     return {
       health: 'ready',
-      text: responds ? 'is ready' : 'is ready, but did not list its Services in time',
+      text: apiResponds ? 'is ready' : 'is ready, but did not list its Services in time',
     };
-  if (!responds) return notServing('no apiserver completed a read in time');
+  if (!apiResponds) return notServing('no apiserver completed a read in time');
   const [endpoint] = ofKind('endpoint');
   if (endpoint?.role === '')
     return notServing(`${endpoint.name}, which has this address, is ${endpoint.state}`);

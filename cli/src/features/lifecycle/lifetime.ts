@@ -25,8 +25,8 @@ export function stopOnProcessExit(world: World, { untilExitOf }: Lifetime, clust
   };
   cluster.done.then(markStopped, markStopped);
   const watch = async () => {
-    const reference: ProcessReference | undefined = await world.processes.reference(untilExitOf);
-    while (!hasStopped && reference !== undefined && (await world.processes.isAlive(reference)))
+    const watchedProcess: ProcessReference | undefined = await world.processes.referenceOf(untilExitOf);
+    while (!hasStopped && watchedProcess !== undefined && (await world.processes.isAlive(watchedProcess)))
       await world.timers.sleep(pollMs);
     await cluster.shutdown();
   };

@@ -35,7 +35,7 @@ interface ListedCluster {
 /**
  * Returns a port for a new named cluster, with a block of ports that no other named or default cluster uses.
  */
-export async function portForNewCluster(host: CommandHost): Promise<number> {
+export async function chooseNewClusterPort(host: CommandHost): Promise<number> {
   const taken = new Set<number>();
   for (const directory of await listClusterDirectories(host)) {
     const cluster = await tryReadCluster(host, directory);

@@ -17,7 +17,7 @@ const exitTimeoutMs = 20_000;
 const pollMs = 50;
 
 /** Returns the paths in a data directory that can be deleted while a Docker Compose cluster is running. */
-export async function pathsWithoutCompose({ world }: CommandHost, dataDirectory: string): Promise<string[]> {
+export async function listNonComposePaths({ world }: CommandHost, dataDirectory: string): Promise<string[]> {
   const composePaths = [clusterPaths(dataDirectory).compose, registryConfigPath(dataDirectory)];
   const paths = (await world.disk.list(dataDirectory)).map((name) => `${dataDirectory}/${name}`);
   return paths.filter((path) => !composePaths.includes(path));
@@ -45,8 +45,8 @@ export async function stopSupervisor(host: CommandHost, cluster: ClusterOptions)
   const tls = await loadOperatorTls(world, cluster.dataDirectory);
   if (tls === undefined) return false;
   const pid = await supervisorPid(host, cluster.dataDirectory);
-  const reference = pid === undefined ? undefined : await world.processes.reference(pid);
-  if (reference !== undefined && (await isSuspended(host, reference.pid))) return false;
+  const supervisorProcess = pid === undefined ? undefined : await world.processes.referenceOf(pid);
+  if (supervisorProcess !== undefined && (await isSuspended(host, supervisorProcess.pid))) return false;
   const client = connectSupervisor(host.wireContext('kubelab'), cluster, tls);
   try {
     await client.shutdown();
@@ -58,7 +58,7 @@ export async function stopSupervisor(host: CommandHost, cluster: ClusterOptions)
   }
   const { supervisorPid: pidFile } = clusterPaths(cluster.dataDirectory);
   const deadline = new LoadAwareDeadline(world, exitTimeoutMs);
-  while ((reference && (await world.processes.isAlive(reference))) || (await world.disk.exists(pidFile))) {
+  while ((supervisorProcess && (await world.processes.isAlive(supervisorProcess))) || (await world.disk.exists(pidFile))) {
     if (await deadline.hasPassed()) {
       throw new UsageError(
         `the supervisor (pid ${pid ?? 'unknown'}) accepted the shutdown, but has not exited`,

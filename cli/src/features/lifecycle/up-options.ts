@@ -18,7 +18,7 @@ import { pendingBackupVersion } from '../backup/waiting.js';
 import { chooseAdvertiseAddress, requireAdvertisable } from '../join/advertise.js';
 import { chooseContainerSetup } from '../machine/containers.js';
 import { requireCompatibleRuntime, requireUsableOptions } from '../machine/preflight.js';
-import { requireNodeAddresses, requireSystem } from '../machine/system.js';
+import { requireNodeAddresses, requireSupportedOs } from '../machine/system.js';
 import { checkProgram } from '../reconfigure/program.js';
 import { chooseTopology, type TopologyFlags } from '../reconfigure/up-topology.js';
 import { chooseIpFamilies } from '../settings/family-choice.js';
@@ -62,10 +62,10 @@ export async function clusterOf(
   onUnavailable: (feature: string) => void,
 ): Promise<ClusterOptions> {
   const { world } = host;
-  requireSystem(host);
+  requireSupportedOs(host);
   const previousOptions = await readCluster(world, dataDirectory);
   if (previousOptions?.byHand) throw new NoSupervisor(previousOptions);
-  const requested = {
+  const requestedOptions = {
     port: flags.port ?? previousOptions?.port ?? (await initialPort(host, dataDirectory)),
     ...(await chooseTopology(host, previousOptions, flags)),
     hollowNodes: flags.hollowNodes ?? previousOptions?.hollowNodes ?? 0,
@@ -81,15 +81,15 @@ export async function clusterOf(
     ...chooseIpFamilies(flags, previousOptions),
   };
   if (!flags.prepared) {
-    if (requested.nodes > 0) await requireNodeAddresses();
-    await requireUsableOptions(world, requested);
+    if (requestedOptions.nodes > 0) await requireNodeAddresses();
+    await requireUsableOptions(world, requestedOptions);
   }
   const { placement, ociRuntime } = flags;
   const checkContainers = async ({
     containerRuntimeEndpoint,
   }: Partial<ClusterOptions>): Promise<ContainerSupport> => {
     if (flags.prepared) return { placement, ociRuntime };
-    const requirements = { dataDirectory, previousOptions, ociRuntime, ipv6: requested.ipFamilies === 'ipv4,ipv6' };
+    const requirements = { dataDirectory, previousOptions, ociRuntime, ipv6: requestedOptions.ipFamilies === 'ipv4,ipv6' };
     if (containerRuntimeEndpoint === undefined)
       return chooseContainerSetup(host, requirements, onUnavailable);
     // containerd runs the containers, but kubelab still sets up their network.
@@ -97,8 +97,8 @@ export async function clusterOf(
     return missing.length === 0 ? {} : { missing };
   };
   const cluster = {
-    ...requested,
-    ...(await resolveRuntime(flags, { previousOptions, nodes: requested.nodes }, { checkContainers, onUnavailable })),
+    ...requestedOptions,
+    ...(await resolveRuntime(flags, { previousOptions, nodes: requestedOptions.nodes }, { checkContainers, onUnavailable })),
   };
   if (!flags.prepared) await requireCompatibleRuntime(world, cluster);
   const hasProcessPods = cluster.runtime === 'process' && cluster.nodes > 0;
@@ -119,8 +119,8 @@ function versionOf({ terminal }: CommandHost, flags: UpFlags, previousOptions: V
 
 async function initialPort(host: CommandHost, dataDirectory: string): Promise<number> {
   if (clusterNameOf(host.dataDirectory, dataDirectory) === undefined) return defaultPort;
-  const { portForNewCluster } = await import('./named-clusters.js');
-  return portForNewCluster(host);
+  const { chooseNewClusterPort } = await import('./named-clusters.js');
+  return chooseNewClusterPort(host);
 }
 
 function chooseAuditPolicy(host: Pick<CommandHost, 'resolvePath'>, path = 'none'): string | undefined {

@@ -33,12 +33,12 @@ export async function* storedPages(
   let page = await queryLogs({ ...filter, limit: Math.max(1, Math.min(count, pageLinesMax)) });
   if (count === 0) return yield { ...page, lines: [] };
   for (
-    let remaining = count - page.lines.length;
-    remaining > 0 && page.older !== undefined;
-    remaining -= page.lines.length
+    let remainingLines = count - page.lines.length;
+    remainingLines > 0 && page.older !== undefined;
+    remainingLines -= page.lines.length
   ) {
     newerPages.push(deflateRawSync(JSON.stringify(page), { level: 1 }));
-    page = await queryLogs({ ...filter, before: page.older, limit: Math.min(remaining, pageLinesMax) });
+    page = await queryLogs({ ...filter, before: page.older, limit: Math.min(remainingLines, pageLinesMax) });
   }
   yield page;
   for (const bytes of newerPages.reverse()) yield JSON.parse(inflateRawSync(bytes).toString());

@@ -34,8 +34,8 @@ export async function detectContainerSupport(
   selfTest: MachineChecks['selfTest'],
 ): Promise<WorkingRuntime | UnmetRequirements> {
   const { world } = host;
-  const programs = await missingPrograms(world);
-  if (programs.length > 0) return { missing: programs };
+  const absentPrograms = await missingPrograms(world);
+  if (absentPrograms.length > 0) return { missing: absentPrograms };
   const installedRuntimes = (await findOciRuntimes(world)).map(({ name }) => name);
   if (ociRuntime !== undefined && !installedRuntimes.includes(ociRuntime))
     return { missing: [`the program ${ociRuntime}: ${ociRuntimeAdvice}`] };

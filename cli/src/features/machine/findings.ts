@@ -145,20 +145,20 @@ function networkFindings(facts: ContainerFacts): Finding[] {
     missingForMachine,
     placement,
   } = facts;
-  const policies = conditions.find(({ type }) => type === packetFilterCondition);
+  const policyCondition = conditions.find(({ type }) => type === packetFilterCondition);
   const userNetworkingAdvice = 'install slirp4netns or pasta (Debian, Ubuntu: sudo apt install slirp4netns)';
-  const nftAdvice = policies?.message.includes('the kernel lacks')
+  const nftAdvice = policyCondition?.message.includes('the kernel lacks')
     ? 'use a kernel with CONFIG_NF_TABLES_IPV4, CONFIG_NF_TABLES_INET and CONFIG_NFT_CT'
     : installNftAdvice;
   const outboundAdvice = [
     ...(outboundProblem === undefined ? [] : [outboundProblem || userNetworkingAdvice]),
     ...(translatesAddresses ? [] : [nftAdvice]),
   ];
-  const reached =
+  const reachableFindings =
     placement === 'machine' ? [passedCheck('pod addresses', 'are reachable from this machine')] : [];
   return [
     ...(missingForMachine.length === 0
-      ? reached
+      ? reachableFindings
       : [
           failedCheck(
             'pod addresses',
@@ -173,11 +173,11 @@ function networkFindings(facts: ContainerFacts): Finding[] {
           'pods can reach only each other and Services; image pulls still work',
           ...outboundAdvice,
         ),
-    policies?.status === 'True'
+    policyCondition?.status === 'True'
       ? passedCheck('NetworkPolicies', 'apply to all connections')
       : failedCheck(
           'NetworkPolicies',
-          policies?.message.replace(/^NetworkPolicies /, '') ?? 'do not apply',
+          policyCondition?.message.replace(/^NetworkPolicies /, '') ?? 'do not apply',
           nftAdvice,
         ),
     missingForIpv6.length === 0

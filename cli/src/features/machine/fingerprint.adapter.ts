@@ -42,13 +42,13 @@ export function computeFingerprint(host: Pick<CommandHost, 'root' | 'node' | 've
     host.node,
     `/var/lib/systemd/linger/${currentUser().name}`,
   ];
-  const real = realpathSync(folder);
+  const realFolder = realpathSync(folder);
   const mounts = readLines('/proc/self/mounts').filter((line) => {
     const [, target = ''] = line.split(' ');
-    return target === '/' || sharedFolders.test(target) || `${real}/`.startsWith(`${target}/`);
+    return target === '/' || sharedFolders.test(target) || `${realFolder}/`.startsWith(`${target}/`);
   });
   const facts = [
-    [host.version, release(), version(), arch(), real],
+    [host.version, release(), version(), arch(), realFolder],
     files.map((path) => [path, readFileStamp(path)]),
     settings.map(readLines),
     readLines('/proc/self/status').filter((line) => privilegeFields.test(line)),

@@ -97,9 +97,9 @@ async function requireIpv6(world: World, cluster: ClusterOptions): Promise<void>
 async function requireWritable(world: World, directory: string): Promise<void> {
   try {
     await world.disk.makeDirectory(clusterPaths(directory).logs, { private: true });
-    const probe = `${directory}/.writable`;
-    await world.disk.writeFileAtomic(probe, 'kubelab\n');
-    await world.disk.remove(probe);
+    const probeFile = `${directory}/.writable`;
+    await world.disk.writeFileAtomic(probeFile, 'kubelab\n');
+    await world.disk.remove(probeFile);
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
     throw new UsageError(

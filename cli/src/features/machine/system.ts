@@ -16,7 +16,7 @@ export const windowsUnsupportedMessage =
 export const noNodeAddressesMessage = `nodes and pods need loopback addresses such as ${sampleNodeAddress}, but this system has only 127.0.0.1, as macOS does. Run kubelab in a virtual machine with Linux, or 'docker compose up --build' in its checkout. Simulated nodes work here: 'kubelab up --nodes 0 --hollow-nodes 2'`;
 
 /** Throws UsageError if `kubelab up` cannot work on this operating system. */
-export function requireSystem({ platform }: Pick<CommandHost, 'platform'>): void {
+export function requireSupportedOs({ platform }: Pick<CommandHost, 'platform'>): void {
   if (platform === 'win32') throw new UsageError(windowsUnsupportedMessage);
 }
 

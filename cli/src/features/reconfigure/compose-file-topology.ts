@@ -22,15 +22,15 @@ export async function selectInstances(
   host: CommandHost,
   { nodes, members, without = [], config }: TopologyChoices,
 ): Promise<InstanceOptions> {
-  const plain = { nodes: nodes ?? defaultNodes, members: members ?? defaultMembers, containers: true };
-  if (config === undefined) return pickInstances(withoutKinds(plain, without));
+  const baseTopology = { nodes: nodes ?? defaultNodes, members: members ?? defaultMembers, containers: true };
+  if (config === undefined) return pickInstances(withoutKinds(baseTopology, without));
   if (nodes !== undefined || members !== undefined)
     throw new UsageError(
       '--nodes and --members cannot be used with --config: set nodes and members in that file',
       2,
     );
   const clusterConfig = await readComposeConfig(host, host.resolvePath(config));
-  return pickInstances(withoutKinds(withConfig(plain, clusterConfig, false), without));
+  return pickInstances(withoutKinds(withConfig(baseTopology, clusterConfig, false), without));
 }
 
 async function readComposeConfig({ world }: CommandHost, file: string): Promise<ClusterConfig> {

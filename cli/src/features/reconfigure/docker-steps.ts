@@ -172,40 +172,40 @@ export class DockerSteps {
    * Writes the steps that start the containers of joining instances, including those added by an earlier
    * command.
    */
-  async startJoining(resume: string): Promise<boolean> {
+  async startJoining(resumeState: string): Promise<boolean> {
     // Waits until a replaced member has left the etcd cluster, because it must not restart without data while
     // it is still a voter.
     const isReplacing = async () => phasesOf(await this.#readStoredCluster()).includes('replacing');
     await this.#waitFor(async () => !(await isReplacing()), leavingMsMax);
-    return this.#writeSteps(await this.#update(joiningServices), resume);
+    return this.#writeSteps(await this.#update(joiningServices), resumeState);
   }
 
   /**
    * Like `startJoining`, but for a change that was interrupted. Meanwhile Compose may have been stopped, or
    * started without the topology file.
    */
-  async resumeInterrupted(resume: string): Promise<boolean> {
+  async resumeInterrupted(resumeState: string): Promise<boolean> {
     const { start } = await this.#update(joiningServices);
     const { active, removed: remove } = parseTopologyServices(
       this.#fileTopology,
       await this.#checkout.readTopologyFile(),
     );
     if (!(await isClusterListening(this.#host.world, this.#knownCluster)))
-      return this.#writeSteps({ start: [], remove }, resume, { startsAll: true });
+      return this.#writeSteps({ start: [], remove }, resumeState, { startsAll: true });
     const baseServices = serviceNames(topologyOfFile(this.#fileTopology));
     const addedServices = active.filter((name) => start.includes(name) || !baseServices.includes(name));
-    return this.#writeSteps({ start: [supervisorContainer.host, ...addedServices], remove }, resume);
+    return this.#writeSteps({ start: [supervisorContainer.host, ...addedServices], remove }, resumeState);
   }
 
   /** Call this first after the wrapper has run the steps. */
-  async resumed(): Promise<void> {
+  async markStepsDone(): Promise<void> {
     await this.#writePendingWork(noPendingWork);
     if (!(await this.#waitForSupervisor(supervisorStartMsMax))) throw new NoSupervisor(this.#knownCluster.cluster);
   }
 
   /** Writes the steps that remove the containers of instances that have left. */
-  async removeDeparted(resume: string): Promise<boolean> {
-    if (await this.#writeSteps(await this.#update(() => []), resume)) return true;
+  async removeDeparted(resumeState: string): Promise<boolean> {
+    if (await this.#writeSteps(await this.#update(() => []), resumeState)) return true;
     const advice = await this.#checkout.composeFileHint();
     if (advice !== undefined) this.#host.terminal.progress(advice);
     if (phasesOf(await this.#readStoredCluster()).includes('leaving'))
@@ -226,34 +226,34 @@ export class DockerSteps {
     const { start, remove } = (await readPendingWork(world, machineCopy)) ?? noPendingWork;
     // Skips leaving instances: the user may be removing an instance whose container failed to start.
     const pendingStarts = start.filter((name) => !isLeaving(cluster, name));
-    const pending = withDifference(
+    const pendingWork = withDifference(
       { start: [...pendingStarts, ...toStart(cluster)], remove },
       { oldServices: previousServices.active, newServices },
     );
-    await this.#writePendingWork(pending);
+    await this.#writePendingWork(pendingWork);
     await this.#checkout.writeTopologyFile(topologyFile(this.#fileTopology, cluster, previousServices));
     const hostCopy = (await readCluster(world, machineCopy)) ?? { ...cluster, fromMachine: true };
     await writeCluster(world, { ...hostCopy, ...pickInstances(cluster), dataDirectory: machineCopy });
     await copyOwnership(machineCopy, [clusterPaths(machineCopy).clusterFile]);
-    return pending;
+    return pendingWork;
   }
 
   async #writeSteps(
-    pending: PendingDockerWork,
-    resume: string,
+    pendingWork: PendingDockerWork,
+    resumeState: string,
     { startsAll = false } = {},
   ): Promise<boolean> {
     const { world, env, terminal } = this.#host;
     const commands = [
-      ...dockerCommands(pending, parseComposeProject(await readTextOrEmpty(world, this.#paths.mountInfo))),
+      ...dockerCommands(pendingWork, parseComposeProject(await readTextOrEmpty(world, this.#paths.mountInfo))),
       ...(startsAll ? ['compose up --detach'] : []),
     ];
     if (commands.length === 0) return false;
-    if (pending.remove.length > 0) terminal.progress(`Docker removes ${pending.remove.join(', ')}`);
-    if (pending.start.length > 0) terminal.progress(`Docker starts ${pending.start.join(', ')}`);
+    if (pendingWork.remove.length > 0) terminal.progress(`Docker removes ${pendingWork.remove.join(', ')}`);
+    if (pendingWork.start.length > 0) terminal.progress(`Docker starts ${pendingWork.start.join(', ')}`);
     if (startsAll) terminal.progress('Docker starts the cluster');
     const files = await this.#checkout.requiredComposeFileValue();
-    const steps = [...(files === undefined ? [] : [`files ${files}`]), ...commands, `resume ${resume}`];
+    const steps = [...(files === undefined ? [] : [`files ${files}`]), ...commands, `resume ${resumeState}`];
     await this.#checkout.write(env.KUBELAB_STEPS ?? '', `${steps.join('\n')}\n`);
     return true;
   }
@@ -263,9 +263,9 @@ export class DockerSteps {
     return (await readCluster(this.#host.world, cluster.dataDirectory)) ?? cluster;
   }
 
-  async #writePendingWork(pending: PendingDockerWork): Promise<void> {
+  async #writePendingWork(pendingWork: PendingDockerWork): Promise<void> {
     const { machineCopy } = this.#paths;
-    await writePendingWork(this.#host.world, machineCopy, pending);
+    await writePendingWork(this.#host.world, machineCopy, pendingWork);
     await copyOwnership(machineCopy, [pendingWorkPath(machineCopy)]);
   }
 

@@ -18,7 +18,7 @@ const kubernetesPrograms = [
 ] as const;
 
 /** Resolves the value of --program. In docker compose, the result is relative to the checkout. */
-export function programPath(host: Pick<CommandHost, 'resolvePath'>, flagValue: string): string {
+export function resolveProgramPath(host: Pick<CommandHost, 'resolvePath'>, flagValue: string): string {
   try {
     return host.resolvePath(flagValue);
   } catch (error) {

@@ -3,7 +3,7 @@ import { findScalableKind } from '@kubelab/supervisor/kinds';
 import { UsageError } from '@kubelab/terminal';
 import type { CommandHost } from '../../host/command-host.js';
 import { validateNodeSettings } from './node-settings.js';
-import { programPath } from './program.js';
+import { resolveProgramPath } from './program.js';
 
 export interface AddFlags {
   readonly cpu?: string;
@@ -35,7 +35,7 @@ export function parseAddArguments(
   if (flags.program !== undefined && takes !== 'program')
     throw new UsageError("--program applies only to 'add scheduler' and 'add controller-manager'", 2);
   if (flags.program !== undefined)
-    return { action: 'add', kind, own: { program: { path: programPath(host, flags.program), args } } };
+    return { action: 'add', kind, own: { program: { path: resolveProgramPath(host, flags.program), args } } };
   if (args.length > 0)
     throw new UsageError(
       `unexpected argument '${args[0]}': add creates one component and gives it the lowest free number`,

@@ -86,9 +86,9 @@ export async function checkAddition(known: KnownCluster, change: Change & { acti
   const { cluster } = known;
   if (change.own.program !== undefined) await checkProgram(cluster, change.kind, change.own.program);
   if (cluster.containers === true) return;
-  const present = components(cluster).map(({ name }) => name);
+  const existingNames = components(cluster).map(({ name }) => name);
   const newComponents = components(beginChange(cluster, change).cluster).filter(
-    ({ name }) => !present.includes(name),
+    ({ name }) => !existingNames.includes(name),
   );
   for (const { name, ports } of newComponents)
     for (const port of ports)
@@ -103,9 +103,9 @@ export async function followChange(context: FollowContext, name: string): Promis
   const { clock, timers } = host.world;
   let [shownStepCount, sinceMs] = [0, clock.monotonicMs()];
   let shownReason: string | undefined;
-  const progress = () => client.changeProgress(name);
+  const fetchProgress = () => client.changeProgress(name);
   for (;;) {
-    const { steps, waitsFor, done } = await (docker?.withRetry(progress) ?? progress()).catch(
+    const { steps, waitsFor, done } = await (docker?.withRetry(fetchProgress) ?? fetchProgress()).catch(
       (error: unknown) => {
         if (!(error instanceof NoSupervisor)) throw error;
         throw new UsageError(
@@ -153,7 +153,7 @@ async function removeIfBroken(context: FollowContext, name: string): Promise<voi
   const status = components.find((component) => component.name === name);
   if (status === undefined || status.ready || status.restarts < exitsMax || status.lastError === null) return;
   const change = { action: 'remove', name, force: true } as const;
-  await context.client.reshape(change);
+  await context.client.reconfigure(change);
   await followChange({ ...context, action: change.action }, name);
   const finishHint = context.docker === undefined ? '' : "\n'./kubelab finish' removes its container";
   throw new UsageError(`${name} cannot start, so it was removed again: ${status.lastError}${finishHint}`);

@@ -6,18 +6,18 @@ import { UsageError } from '@kubelab/terminal';
  * cluster cannot change its IP families, because its nodes' pod CIDRs are immutable.
  */
 export function chooseIpFamilies(
-  requested: Pick<ClusterOptions, 'ipFamilies'>,
+  flags: Pick<ClusterOptions, 'ipFamilies'>,
   previousOptions: Pick<ClusterOptions, 'ipFamilies'> | undefined,
 ): Pick<ClusterOptions, 'ipFamilies'> {
   const existingFamilies = previousOptions === undefined ? undefined : (previousOptions.ipFamilies ?? 'ipv4');
   if (
     existingFamilies !== undefined &&
-    requested.ipFamilies !== undefined &&
-    requested.ipFamilies !== existingFamilies
+    flags.ipFamilies !== undefined &&
+    flags.ipFamilies !== existingFamilies
   )
     throw new UsageError(
       `this cluster was created with --ip-families ${existingFamilies}; delete it with 'kubelab down --wipe', or start another one with --name NAME`,
       2,
     );
-  return { ipFamilies: requested.ipFamilies ?? existingFamilies ?? 'ipv4' };
+  return { ipFamilies: flags.ipFamilies ?? existingFamilies ?? 'ipv4' };
 }

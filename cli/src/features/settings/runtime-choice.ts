@@ -15,14 +15,14 @@ export type ContainerSupport =
  * something that is not possible.
  */
 export async function resolveRuntime(
-  requested: RuntimeOptions,
+  flags: RuntimeOptions,
   cluster: { readonly previousOptions: RuntimeOptions | undefined; readonly nodes: number },
   machine: {
     checkContainers(runtimeChoice: RuntimeOptions): Promise<ContainerSupport>;
     onUnavailable(feature: string): void;
   },
 ): Promise<ResolvedRuntime> {
-  const chosen = chooseRuntime(requested, cluster.previousOptions);
+  const chosen = chooseRuntime(flags, cluster.previousOptions);
   if (chosen.runtime === 'process') return { runtime: 'process' };
   // A cluster with only hollow nodes runs no pods, so it needs no containers.
   if (chosen.runtime === undefined && cluster.nodes === 0) return { runtime: 'process' };
@@ -45,17 +45,17 @@ export async function resolveRuntime(
  * stored Services. A cluster that uses containerd or CRI-O counts as `namespace`, because its pods also have
  * their own network namespaces.
  */
-export function chooseRuntime(requested: RuntimeOptions, previousOptions: RuntimeOptions | undefined): RuntimeOptions {
-  const { containerRuntimeEndpoint: endpoint = previousOptions?.containerRuntimeEndpoint } = requested;
-  if (endpoint !== undefined && requested.runtime === 'process')
+export function chooseRuntime(flags: RuntimeOptions, previousOptions: RuntimeOptions | undefined): RuntimeOptions {
+  const { containerRuntimeEndpoint: endpoint = previousOptions?.containerRuntimeEndpoint } = flags;
+  if (endpoint !== undefined && flags.runtime === 'process')
     throw new UsageError('--container-runtime-endpoint cannot be used with --runtime process', 2);
-  if (requested.ociRuntime !== undefined && (endpoint !== undefined || requested.runtime === 'process'))
+  if (flags.ociRuntime !== undefined && (endpoint !== undefined || flags.runtime === 'process'))
     throw new UsageError(
       `--oci-runtime cannot be used with ${endpoint === undefined ? '--runtime process' : '--container-runtime-endpoint'}`,
       2,
     );
-  const needsContainers = endpoint !== undefined || requested.ociRuntime !== undefined;
-  const runtime = requested.runtime ?? (needsContainers ? 'namespace' : undefined);
+  const needsContainers = endpoint !== undefined || flags.ociRuntime !== undefined;
+  const runtime = flags.runtime ?? (needsContainers ? 'namespace' : undefined);
   const existingRuntime = previousOptions === undefined ? undefined : (previousOptions.runtime ?? 'process');
   const changesRuntime = existingRuntime !== undefined && runtime !== undefined && runtime !== existingRuntime;
   if (

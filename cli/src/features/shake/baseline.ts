@@ -106,7 +106,7 @@ export class Baseline {
     return firstRunWatches.filter((resource) => otherRunWatches.every((watched) => watched.includes(resource)));
   }
 
-  pauseMs(step: number): number {
+  longestPauseMs(step: number): number {
     return Math.max(0, ...this.runs.map(({ pausesMs }) => pausesMs.get(step) ?? 0));
   }
 

@@ -2,7 +2,7 @@
 // objects in fault-free runs. A "label" is an object name that is stable across runs.
 
 import type { Difference } from './contract.js';
-import { randomPrefixes } from './names.js';
+import { findRandomPrefixes } from './names.js';
 import type { State } from './state.js';
 
 /** The states of one run at the end of a stage, and at the end of the stage before it. */
@@ -74,7 +74,7 @@ function compareFields(referenceStates: readonly State[], actual: State, object:
   const [firstPaths = new Set<string>(), secondPaths = firstPaths] = referenceStates.map(
     (state) => new Set(state.fields(object).keys()),
   );
-  const randomPathPrefixes = randomPrefixes(firstPaths, secondPaths);
+  const randomPathPrefixes = findRandomPrefixes(firstPaths, secondPaths);
   return pathsOf([...referenceStates, actual], object).flatMap((path): Difference[] => {
     const values = referenceStates.map((state) => state.fields(object).get(path));
     const actualValue = actual.fields(object).get(path);

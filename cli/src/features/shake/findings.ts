@@ -54,8 +54,8 @@ export function groupByCause(groups: readonly (readonly Failure[])[]): Failure[]
   let causes: Failure[][] = [];
   for (const group of groups) {
     const causeKeys = new Set(group.flatMap(causeKeysOf));
-    const related = causes.filter((cause) => cause.flatMap(causeKeysOf).some((key) => causeKeys.has(key)));
-    causes = [...causes.filter((cause) => !related.includes(cause)), [...related.flat(), ...group]];
+    const relatedCauses = causes.filter((cause) => cause.flatMap(causeKeysOf).some((key) => causeKeys.has(key)));
+    causes = [...causes.filter((cause) => !relatedCauses.includes(cause)), [...relatedCauses.flat(), ...group]];
   }
   return causes;
 }

@@ -20,12 +20,12 @@ export function parseIgnore(text: string): IgnoreRule | undefined {
   const [, resource, name = '*', path] =
     /^([a-z0-9.*-]+)(?:\/([^/\s:]+(?::[^/\s:.][^/\s:]*)*))?(?::(\..+))?$/.exec(text) ?? [];
   if (resource === undefined) return undefined;
-  const pattern = (glob: string, endPattern: string) =>
+  const globToRegExp = (glob: string, endPattern: string) =>
     new RegExp(`^${glob.split(/\*+/).map(escapeRegExp).join('.*')}${endPattern}`);
   return {
-    resource: pattern(resource, '($|\\.)'),
-    name: pattern(name, '$'),
-    path: path === undefined ? undefined : pattern(path, '($|[.[])'),
+    resource: globToRegExp(resource, '($|\\.)'),
+    name: globToRegExp(name, '$'),
+    path: path === undefined ? undefined : globToRegExp(path, '($|[.[])'),
   };
 }
 

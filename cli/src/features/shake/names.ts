@@ -9,7 +9,7 @@ export function keyOf({ resource, namespace, name }: Omit<ObjectIdentity, 'gener
  * Finds the fixed prefixes of names with a random suffix, by pairing names that occur in only one of the two
  * sets: `web-1f3` and `web-1a9` give `web-`. The longest prefixes come first.
  */
-export function randomPrefixes(first: ReadonlySet<string>, second: ReadonlySet<string>): string[] {
+export function findRandomPrefixes(first: ReadonlySet<string>, second: ReadonlySet<string>): string[] {
   const secondPrefixes = new Set([...second].filter((text) => !first.has(text)).flatMap(prefixesOf));
   const shared = [...first]
     .filter((text) => !second.has(text))
@@ -31,7 +31,7 @@ function withoutSuffix(target: ObjectIdentity): string {
  */
 export class StableNames {
   readonly #stable: ReadonlySet<string>;
-  readonly #prefixes: readonly string[];
+  readonly #randomPrefixes: readonly string[];
 
   /** Compares two fault-free runs to find out which names are random. */
   constructor(firstRun: readonly Entry[] = [], secondRun: readonly Entry[] = firstRun) {
@@ -39,13 +39,13 @@ export class StableNames {
       new Set(entries.flatMap((entry) => (entry.is === 'change' ? [withoutSuffix(entry.target)] : [])));
     const [firstKeys, secondKeys] = [keysOf(firstRun), keysOf(secondRun)];
     this.#stable = new Set([...firstKeys].filter((key) => secondKeys.has(key)));
-    this.#prefixes = randomPrefixes(firstKeys, secondKeys).filter((prefix) => prefix.includes('/'));
+    this.#randomPrefixes = findRandomPrefixes(firstKeys, secondKeys).filter((prefix) => prefix.includes('/'));
   }
 
   /** `pods/default/web-*` */
   label(target: ObjectIdentity): string {
     const key = withoutSuffix(target);
-    const prefix = this.#stable.has(key) ? undefined : this.#prefixes.find((start) => key.startsWith(start));
+    const prefix = this.#stable.has(key) ? undefined : this.#randomPrefixes.find((start) => key.startsWith(start));
     return prefix === undefined ? key : `${prefix}*`;
   }
 

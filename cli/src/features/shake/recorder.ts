@@ -12,7 +12,7 @@ const entriesMax = 50_000;
  * A stage counts as never settling if one object changes `max` times, plus `perObject` times for each other
  * changed object.
  */
-const repeats = { max: 200, perObject: 10 } as const;
+const repeatLimits = { max: 200, perObject: 10 } as const;
 /** A no-op write that repeats within this time is a busy loop. A slower repeat is a periodic resync. */
 const busyLoopMs = 50;
 
@@ -44,14 +44,14 @@ export class Recorder {
   readonly #objects = new Map<string, KubeObject>();
   readonly #identitiesByUid = new Map<string, ObjectIdentity>();
   /** The last time of each distinct request since the last change. */
-  readonly #requestsMs = new Map<string, number>();
+  readonly #lastRequestTimesMs = new Map<string, number>();
   readonly #revisionAtRequest = new WeakMap<ObservedRequest, number>();
   readonly #reportedEvents = new Set<string>();
-  readonly #repeats = new Map<
+  readonly #repeatsByObject = new Map<
     string,
     { count: number; readonly target: ObjectIdentity; readonly description: string }
   >();
-  #repeatsHighest = 0;
+  #highestRepeatCount = 0;
   #revision = 0;
 
   constructor(ignores: readonly IgnoreRule[], nowMs: () => number) {
@@ -62,8 +62,8 @@ export class Recorder {
   beginStage(step: number, text: string): void {
     this.step = step;
     this.changeCount = 0;
-    this.#repeats.clear();
-    this.#repeatsHighest = 0;
+    this.#repeatsByObject.clear();
+    this.#highestRepeatCount = 0;
     this.add({ is: 'step', text });
   }
 
@@ -71,7 +71,7 @@ export class Recorder {
   add(event: RunEvent): void {
     this.#addEntry(event);
     this.activityCount += 1;
-    this.#requestsMs.clear();
+    this.#lastRequestTimesMs.clear();
   }
 
   recordChange({ type, resource, object, revision }: StoreChange): void {
@@ -99,8 +99,8 @@ export class Recorder {
     if (target === undefined) return undefined;
     const { verb, allowsStale } = request;
     const signature = `${actionOf(request)} ${keyOf(target)}`;
-    const lastSeenAtMs = this.#requestsMs.get(signature);
-    this.#requestsMs.set(signature, this.#nowMs());
+    const lastSeenAtMs = this.#lastRequestTimesMs.get(signature);
+    this.#lastRequestTimesMs.set(signature, this.#nowMs());
     if (lastSeenAtMs === undefined) {
       this.activityCount += 1;
       if (verb === 'list' || verb === 'watch')
@@ -153,13 +153,13 @@ export class Recorder {
   get isRunaway(): boolean {
     return (
       this.entries.length > entriesMax ||
-      this.#repeatsHighest > repeats.max + repeats.perObject * this.#repeats.size
+      this.#highestRepeatCount > repeatLimits.max + repeatLimits.perObject * this.#repeatsByObject.size
     );
   }
 
   /** Describes the busiest object of a stage that does not settle. */
   unrest(stableNames: StableNames): Difference {
-    const [busiestObject] = [...this.#repeats.values()].sort((a, b) => b.count - a.count);
+    const [busiestObject] = [...this.#repeatsByObject.values()].sort((a, b) => b.count - a.count);
     const object = busiestObject === undefined ? '' : stableNames.label(busiestObject.target);
     const cause =
       busiestObject === undefined
@@ -173,9 +173,9 @@ export class Recorder {
   }
 
   #countRepeat(target: ObjectIdentity, description: string): void {
-    const count = (this.#repeats.get(keyOf(target))?.count ?? 0) + 1;
-    this.#repeats.set(keyOf(target), { count, target, description });
-    this.#repeatsHighest = Math.max(this.#repeatsHighest, count);
+    const count = (this.#repeatsByObject.get(keyOf(target))?.count ?? 0) + 1;
+    this.#repeatsByObject.set(keyOf(target), { count, target, description });
+    this.#highestRepeatCount = Math.max(this.#highestRepeatCount, count);
   }
 
   #targetOf(request: ObservedRequest, knownObject: KubeObject | undefined): ObjectIdentity | undefined {

@@ -35,7 +35,7 @@ export interface RunSettings {
   /** A stage in the expected state ends after this time without activity. */
   readonly quietMs: number;
   /** A stage in any other state ends after this time without activity. */
-  readonly patienceMs: number;
+  readonly idleTimeoutMs: number;
   /** The timeout for the operator's first request, and for a stage to settle. */
   readonly timeoutMs: number;
 }
@@ -112,7 +112,7 @@ class ScenarioRun {
     );
     this.#operator = operator;
     this.#recorder = new Recorder(settings.ignores, () => this.#nowMs());
-    this.#timeoutMs = settings.patienceMs * timeoutFactor;
+    this.#timeoutMs = settings.idleTimeoutMs * timeoutFactor;
     this.#injector =
       plan &&
       new Injector(plan, {
@@ -309,7 +309,7 @@ class ScenarioRun {
   #quietMs(): number {
     const { quietMs } = this.#settings;
     const { step } = this.#recorder;
-    if (this.#injector === undefined) return 2 * quietMs + this.#baseline.pauseMs(step);
+    if (this.#injector === undefined) return 2 * quietMs + this.#baseline.longestPauseMs(step);
     if (!this.#injector.hasFired) return step < this.#injector.plan.step ? quietMs / 2 : quietMs;
     return step === this.#injector.plan.step ? 2 * quietMs : quietMs;
   }
@@ -317,7 +317,7 @@ class ScenarioRun {
   #hasTimedOut(): boolean {
     return (
       this.#injector?.isActive !== true &&
-      this.#idleMs >= this.#timeoutMs + this.#baseline.pauseMs(this.#recorder.step)
+      this.#idleMs >= this.#timeoutMs + this.#baseline.longestPauseMs(this.#recorder.step)
     );
   }
 
@@ -351,7 +351,7 @@ class ScenarioRun {
     this.#settings.signal.throwIfAborted();
     this.#stopped.signal.throwIfAborted();
     if (this.#recorder.isRunaway) throw new Differs([this.#recorder.unrest(this.#baseline.stableNames)]);
-    this.#releaseFault();
+    this.#releaseFaultIfDue();
     await this.#supervise();
     const { activityCount, changeCount, step } = this.#recorder;
     if (changeCount !== this.#lastCounts.changes) {
@@ -368,14 +368,14 @@ class ScenarioRun {
   }
 
   /** Heals a lasting fault once the operator has become idle, or has kept retrying for too long. */
-  #releaseFault(): void {
+  #releaseFaultIfDue(): void {
     const injector = this.#injector;
     if (!injector?.isActive || injector.outlastsStage || this.#startingSinceMs !== undefined) return;
-    const { quietMs, patienceMs } = this.#settings;
+    const { quietMs, idleTimeoutMs } = this.#settings;
     const idleMs = this.#recorder.activityCount === this.#lastCounts.activity ? this.#idleMs : 0;
     const requiredIdleMs = injector.plan.kind === 'stale' ? 2 * quietMs : quietMs;
     if (this.#awaitedWatches.size === 0) this.#faultActiveMs += this.#operator.isBusy() ? busyTickMs : tickMs;
-    if (idleMs >= (this.#awaitedWatches.size === 0 ? requiredIdleMs : patienceMs) || this.#faultActiveMs >= 2 * patienceMs)
+    if (idleMs >= (this.#awaitedWatches.size === 0 ? requiredIdleMs : idleTimeoutMs) || this.#faultActiveMs >= 2 * idleTimeoutMs)
       injector.release();
   }
 

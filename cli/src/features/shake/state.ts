@@ -111,11 +111,11 @@ export class State {
   }
 
   #withPlaceholders(text: string): string {
-    const placeholder = (match: string) => this.#placeholders.get(match) ?? match;
-    const textWithStableNames = this.#generatedNamePattern === undefined ? text : text.replace(this.#generatedNamePattern, placeholder);
+    const toPlaceholder = (match: string) => this.#placeholders.get(match) ?? match;
+    const textWithStableNames = this.#generatedNamePattern === undefined ? text : text.replace(this.#generatedNamePattern, toPlaceholder);
     return textWithStableNames
-      .replace(uid, placeholder)
-      .replace(ipPattern, placeholder)
+      .replace(uid, toPlaceholder)
+      .replace(ipPattern, toPlaceholder)
       .replace(timestampPattern, '<time>')
       .replace(tokenVolume, 'kube-api-access-*');
   }

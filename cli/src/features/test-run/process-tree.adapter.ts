@@ -142,9 +142,9 @@ class SpawnedTree implements ProcessTree {
    */
   #runningPids(previousPids: readonly number[]): number[] {
     const { pid, exitCode, signalCode } = this.#child;
-    const root = pid !== undefined && exitCode === null && signalCode === null ? [pid] : [];
-    if (process.platform === 'win32') return root;
-    const rows = findTree({ pids: [...root, ...previousPids], group: this.#group, variable: this.#markerVariable });
+    const rootPids = pid !== undefined && exitCode === null && signalCode === null ? [pid] : [];
+    if (process.platform === 'win32') return rootPids;
+    const rows = findTree({ pids: [...rootPids, ...previousPids], group: this.#group, variable: this.#markerVariable });
     return rows.map((row) => row.pid);
   }
 }

@@ -28,7 +28,7 @@ export interface ApplyContext {
   readonly cluster: ClusterOptions;
   readonly client: Client;
   readonly tracer: Tracer;
-  readonly root: Traceparent;
+  readonly rootTraceparent: Traceparent;
   readonly untilMs: number;
 }
 
@@ -63,10 +63,10 @@ export async function targetOf(
  * safe because applying is idempotent.
  */
 export async function applyTarget(
-  { host, client, tracer, root, untilMs }: ApplyContext,
+  { host, client, tracer, rootTraceparent, untilMs }: ApplyContext,
   target: Target,
 ): Promise<void> {
-  const span = tracer.start('apply', 'client', root);
+  const span = tracer.start('apply', 'client', rootTraceparent);
   span?.rename(`apply ${target.label}`);
   span?.set('url.path', objectPath(target.kind, target.namespace, target.object.metadata.name));
   const trace = span?.traceparent;
@@ -93,14 +93,14 @@ export async function applyTarget(
 /** Waits until all objects are ready. Returns those that are not ready at the timeout. */
 export async function waitUntilServing(context: ApplyContext, targets: readonly Target[]): Promise<string[]> {
   const { host, untilMs } = context;
-  let pending = [...targets];
+  let pendingTargets = [...targets];
   for (;;) {
     const stillPending: Target[] = [];
-    for (const target of pending)
-      if (!(await isServing(context, target, pending.length === 1))) stillPending.push(target);
-    pending = stillPending;
-    if (pending.length === 0 || host.world.clock.monotonicMs() >= untilMs)
-      return pending.map(({ label }) => label);
+    for (const target of pendingTargets)
+      if (!(await isServing(context, target, pendingTargets.length === 1))) stillPending.push(target);
+    pendingTargets = stillPending;
+    if (pendingTargets.length === 0 || host.world.clock.monotonicMs() >= untilMs)
+      return pendingTargets.map(({ label }) => label);
     await host.world.timers.sleep(pollMs);
   }
 }

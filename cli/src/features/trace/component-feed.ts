@@ -1,7 +1,7 @@
 import { noBytes, type WireClient, WireError } from '@kubelab/wire';
 import type { Timers } from '@kubelab/world';
 
-const reconnectMs = 500;
+const reconnectDelayMs = 500;
 
 export interface FeedOptions {
   /**
@@ -39,12 +39,12 @@ export async function readFeed(timers: Timers, client: WireClient, options: Feed
       if (!(error instanceof WireError)) throw error; // The connection was lost. The loop reconnects.
     }
     if (signal.aborted) return;
-    await pause(timers, reconnectMs, signal);
+    await sleepUnlessAborted(timers, reconnectDelayMs, signal);
   }
 }
 
 /** Sleeps for `ms`, or until the signal is aborted. */
-export async function pause(timers: Timers, ms: number, signal: AbortSignal): Promise<void> {
+export async function sleepUnlessAborted(timers: Timers, ms: number, signal: AbortSignal): Promise<void> {
   try {
     await timers.sleep(ms, signal);
   } catch (error) {

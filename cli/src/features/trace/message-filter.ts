@@ -60,7 +60,7 @@ export function hidesRoutine({ all, kind, about }: Pick<TraceFilter, 'all' | 'ki
 const otherSenders = ['client', 'kubectl', 'supervisor'];
 
 /** Throws if `requestedName` cannot name a sender or receiver. Pods and their clients are named by address. */
-export function requireKnown(
+export function requireKnownComponent(
   requestedName: string | undefined,
   components: readonly { readonly name: string }[],
 ): void {

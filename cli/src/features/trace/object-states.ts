@@ -73,7 +73,7 @@ export class KeyRevisionReader {
 interface RevisionLink {
   readonly revision: number;
   /** The revision that this write replaced; 0 for a creation. */
-  readonly previous: number | 'unknown' | 'renewal';
+  readonly previousRevision: number | 'unknown' | 'renewal';
   version: number | null;
   readonly record?: ChangeRecord;
   readonly kv?: KeyValue;
@@ -135,8 +135,8 @@ function missingHistoryReason({ recordedRevisions, store }: Sources): string {
 async function buildRevisionChain({ recordedRevisions, currentEntry, store }: Sources): Promise<RevisionLink[]> {
   const revisionChain = recordedRevisions.records.map((record): RevisionLink => {
     const version = { created: 1, updated: null, deleted: 0 }[record.type];
-    const previous = record.type === 'created' ? 0 : (record.previous ?? 'renewal');
-    return { revision: record.revision, previous, version, record };
+    const previousRevision = record.type === 'created' ? 0 : (record.previous ?? 'renewal');
+    return { revision: record.revision, previousRevision, version, record };
   });
   // The store is not read for Leases, because their many renewals would bury the real changes.
   if (store === undefined || currentEntry === undefined || recordedRevisions.records[0]?.resource === 'leases') return revisionChain;
@@ -154,31 +154,31 @@ async function buildRevisionChain({ recordedRevisions, currentEntry, store }: So
         return;
       }
       const earlierEntry: KeyValue | null | undefined = version === 1 ? null : await store.read(revision - 1);
-      const previous = earlierEntry === null ? 0 : (earlierEntry?.modRevision ?? 'unknown');
-      revisionChain.splice(index, 0, { revision, previous, version, kv });
+      const previousRevision = earlierEntry === null ? 0 : (earlierEntry?.modRevision ?? 'unknown');
+      revisionChain.splice(index, 0, { revision, previousRevision, version, kv });
       kv = earlierEntry;
     }
   };
-  const reported = [...revisionChain];
+  const recordedLinks = [...revisionChain];
   await insertFromEtcd(currentEntry, revisionChain.findLastIndex(({ revision }) => revision < (currentEntry?.modRevision ?? 0)) + 1);
-  for (const [index, link] of [...reported.entries()].reverse()) {
-    const hasGapBefore = index > 0 ? !directlyFollows(link, reported[index - 1]) : !recordedRevisions.hasOlder;
-    if (hasGapBefore && typeof link.previous === 'number' && link.previous > 0)
-      await insertFromEtcd(await store.read(link.previous), revisionChain.indexOf(link));
+  for (const [index, link] of [...recordedLinks.entries()].reverse()) {
+    const hasGapBefore = index > 0 ? !directlyFollows(link, recordedLinks[index - 1]) : !recordedRevisions.hasOlder;
+    if (hasGapBefore && typeof link.previousRevision === 'number' && link.previousRevision > 0)
+      await insertFromEtcd(await store.read(link.previousRevision), revisionChain.indexOf(link));
   }
   return revisionChain;
 }
 
-function directlyFollows({ previous }: RevisionLink, previousLink: RevisionLink | undefined): boolean {
-  if (previous === 0) return previousLink?.version === 0;
-  return previous === 'renewal' || previous === previousLink?.revision;
+function directlyFollows({ previousRevision }: RevisionLink, previousLink: RevisionLink | undefined): boolean {
+  if (previousRevision === 0) return previousLink?.version === 0;
+  return previousRevision === 'renewal' || previousRevision === previousLink?.revision;
 }
 
 /** Fills in unknown versions, by counting writes forwards and backwards from the known ones. */
 function inferVersions(revisionChain: readonly RevisionLink[]): void {
   const pairs = revisionChain.flatMap((link, index) => {
     const previousLink = revisionChain[index - 1];
-    return link.previous === previousLink?.revision ? [{ before: previousLink, link, writes: link.record?.heartbeats ?? 1 }] : [];
+    return link.previousRevision === previousLink?.revision ? [{ before: previousLink, link, writes: link.record?.heartbeats ?? 1 }] : [];
   });
   for (const { before: previousLink, link, writes } of pairs) if (previousLink.version) link.version ??= previousLink.version + writes;
   for (const { before: previousLink, link, writes } of pairs.reverse())

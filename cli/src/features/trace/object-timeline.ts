@@ -76,10 +76,10 @@ export async function readTimeline(request: TimelineRequest): Promise<Timeline> 
  */
 async function resolveObject({ host, cluster, options, history }: TimelineRequest) {
   const { kindName, name } = parseObjectName(options.object);
-  const recorded = findResourceByName(kindName)
+  const recordedChanges = findResourceByName(kindName)
     ? undefined
     : await history?.query<ChangeList>('changes', { name });
-  const change = recorded?.changes.findLast(({ group, resource, kind, namespace }) => {
+  const change = recordedChanges?.changes.findLast(({ group, resource, kind, namespace }) => {
     const kindAliases = [resource, kind.toLowerCase()].flatMap((short) => [short, `${short}.${group}`]);
     return kindAliases.includes(kindName.toLowerCase()) && ['', options.namespace].includes(namespace);
   });
@@ -94,7 +94,7 @@ async function resolveObject({ host, cluster, options, history }: TimelineReques
 }
 
 async function readStates({ host, cluster, history }: TimelineRequest, location: ObjectLocation) {
-  const query = async () =>
+  const queryRevisions = async () =>
     (await history?.query<ObjectRevisions>('revisions', { ...location, limit: revisionsMax })) ?? {
       records: [],
       hasOlder: false,
@@ -104,10 +104,10 @@ async function readStates({ host, cluster, history }: TimelineRequest, location:
   try {
     const store = new KeyRevisionReader(connection, keyOf(location), host.world);
     const currentEntry = await store.read();
-    let recordedRevisions = await query();
+    let recordedRevisions = await queryRevisions();
     if (history !== undefined && !isUpToDate(recordedRevisions, currentEntry)) {
       await host.world.timers.sleep(reportDelayMs);
-      recordedRevisions = await query();
+      recordedRevisions = await queryRevisions();
     }
     return { ...(await statesOf({ recordedRevisions, currentEntry, store })), isStoreRead: currentEntry !== undefined };
   } finally {
@@ -117,16 +117,16 @@ async function readStates({ host, cluster, history }: TimelineRequest, location:
 
 /** The components are only queried for the latest traces that history-0 lacks. */
 async function readSpans({ host, cluster, history }: TimelineRequest, states: readonly StoredState[]) {
-  const recorded = history === undefined ? [] : await recordedSpans(history, traceIdsOf(states));
-  const missingIds = traceIdsOf(states.filter((state) => writeSpanOf(state, recorded) === undefined));
+  const historySpans = history === undefined ? [] : await queryRecordedSpans(history, traceIdsOf(states));
+  const missingIds = traceIdsOf(states.filter((state) => writeSpanOf(state, historySpans) === undefined));
   const componentSpans = await collectTraces(host, cluster, missingIds.slice(0, tracesMax), {
     isQueried: ({ kind }) => kind !== 'history',
   });
-  const all = [...recorded, ...componentSpans.spans];
+  const all = [...historySpans, ...componentSpans.spans];
   return [...new Map(all.map((span) => [span.spanId, span])).values()];
 }
 
-async function recordedSpans(
+async function queryRecordedSpans(
   history: HistoryClient,
   traceIds: readonly string[],
 ): Promise<readonly SpanRecord[]> {
@@ -134,8 +134,8 @@ async function recordedSpans(
   if (!isCut || traceIds.length === 1) return spans;
   const half = Math.ceil(traceIds.length / 2);
   return [
-    ...(await recordedSpans(history, traceIds.slice(0, half))),
-    ...(await recordedSpans(history, traceIds.slice(half))),
+    ...(await queryRecordedSpans(history, traceIds.slice(0, half))),
+    ...(await queryRecordedSpans(history, traceIds.slice(half))),
   ];
 }
 

@@ -22,7 +22,7 @@ const decoder = new TextDecoder();
  * Reads the past messages between components for `kubelab trace`, from each component's message log and from
  * history-0.
  */
-export async function pastMessages(
+export async function readPastMessages(
   queries: ComponentQueries,
   specs: readonly ComponentSpec[],
   { from, to, kind }: TraceFilter,
@@ -59,28 +59,28 @@ function createLogQuery(kind: string | undefined): QueryWork<MessageLog> {
 }
 
 /** Describes what the trace may lack, in the period from `shownSinceMs` on. */
-export function describeGaps(past: PastMessages, filter: TraceFilter, shownSinceMs: number): string[] {
-  const { logs, stored } = past;
-  const missing = describeMissing(past.missingComponents.filter(({ name }) => matchesComponent(name, filter.from)));
+export function describeGaps(messages: PastMessages, filter: TraceFilter, shownSinceMs: number): string[] {
+  const { logs, stored } = messages;
+  const missing = describeMissing(messages.missingComponents.filter(({ name }) => matchesComponent(name, filter.from)));
   const sources = stored === undefined ? 'peers' : 'peers and history-0';
   const notes = missing.map((text) => `${text}: showing the messages that ${sources} recorded`);
   if (stored?.isTruncated)
     notes.push('older stored messages are omitted; select fewer with --kind, --from or --to');
   const isElection = [...electionKinds].some((kind) => kind.toLowerCase() === filter.kind?.toLowerCase());
   if (isElection && stored !== undefined)
-    return [...notes, ...describeMissingTerms(past, filter, shownSinceMs)];
-  const restarted = new Set(
-    past.records
+    return [...notes, ...describeMissingTerms(messages, filter, shownSinceMs)];
+  const restartedSenders = new Set(
+    messages.records
       .filter(({ from, timeMs }) => timeMs < (logs.get(from)?.sinceMs ?? 0))
       .map(({ from }) => from),
   );
   // The messages of a sender without a log are only as complete as the logs of their receivers.
   const receivers = new Set(
-    past.records.filter((record) => !logs.has(record.from) && matchesFilter(record, filter)).map(({ to }) => to),
+    messages.records.filter((record) => !logs.has(record.from) && matchesFilter(record, filter)).map(({ to }) => to),
   );
   const incompleteLogs = [...logs].filter(
     ([name, { hasDropped }]) =>
-      (matchesComponent(name, filter.from) || receivers.has(name)) && (hasDropped || restarted.has(name)),
+      (matchesComponent(name, filter.from) || receivers.has(name)) && (hasDropped || restartedSenders.has(name)),
   );
   const completeSinceMs = Math.max(0, ...incompleteLogs.map(([, { sinceMs }]) => sinceMs));
   if (completeSinceMs > shownSinceMs) {
@@ -101,13 +101,13 @@ export function describeGaps(past: PastMessages, filter: TraceFilter, shownSince
  * history-0 has collected their election messages.
  */
 function describeMissingTerms(
-  past: PastMessages,
+  messages: PastMessages,
   { from, to, kind }: TraceFilter,
   sinceMs: number,
 ): string[] {
   // With any other filter, gaps between terms are normal.
   if (from !== undefined || to !== undefined || kind?.toLowerCase() !== 'requestvote') return [];
-  const votes = past.records.filter((record) => record.kind === 'RequestVote' && record.timeMs >= sinceMs);
+  const votes = messages.records.filter((record) => record.kind === 'RequestVote' && record.timeMs >= sinceMs);
   const terms = votes.map(({ key }) => Number(/^term (\d+)/.exec(key)?.[1])).sort((a, b) => a - b);
   const gaps = terms.flatMap((term, index) => {
     const [first, last] = [(terms[index - 1] ?? term) + 1, term - 1];

@@ -6,7 +6,7 @@ import { shortKey, socketText } from '@kubelab/telemetry/connections';
 import { bytesText } from '@kubelab/world/helpers';
 
 /** A flow that is busy or stalled is printed again at this interval. */
-const repeatMs = 10_000;
+const repeatIntervalMs = 10_000;
 
 interface TrafficState {
   readonly state: 'listening' | 'open' | 'stalled' | 'cut' | 'closed' | 'healed' | 'not observed';
@@ -34,7 +34,7 @@ export function isTraffic(record: MessageRecord): record is TrafficRecord {
 /** Reports how the sockets of one pod, and the faults that block its traffic, change over time. */
 export class PodTraffic {
   readonly #podKey: string;
-  readonly #printed = new Map<string, { readonly trafficState: TrafficState; readonly timeMs: number }>();
+  readonly #printedStates = new Map<string, { readonly trafficState: TrafficState; readonly timeMs: number }>();
 
   /** `key` is `NAMESPACE/NAME`. */
   constructor(key: string) {
@@ -46,18 +46,18 @@ export class PodTraffic {
     const observedPod = pods.find(({ pod }) => pod === this.#podKey);
     const currentStates = this.#statesOf(evidence, observedPod);
     const changes: TrafficState[] = [];
-    for (const [id, { trafficState }] of this.#printed) {
+    for (const [id, { trafficState }] of this.#printedStates) {
       if (currentStates.has(id)) continue;
-      this.#printed.delete(id);
+      this.#printedStates.delete(id);
       if (trafficState.flow === undefined) changes.push({ ...trafficState, state: 'healed' });
       else if (observedPod !== undefined && !observedPod.isTruncated)
         changes.push({ ...trafficState, state: 'closed', detail: '' });
     }
     for (const [id, trafficState] of currentStates) {
-      const lastPrinted = this.#printed.get(id);
-      const isDue = trafficState.flow === undefined || timeMs - (lastPrinted?.timeMs ?? 0) >= repeatMs;
+      const lastPrinted = this.#printedStates.get(id);
+      const isDue = trafficState.flow === undefined || timeMs - (lastPrinted?.timeMs ?? 0) >= repeatIntervalMs;
       if (trafficState.state === lastPrinted?.trafficState.state && (trafficState.detail === lastPrinted.trafficState.detail || !isDue)) continue;
-      this.#printed.set(id, { trafficState, timeMs });
+      this.#printedStates.set(id, { trafficState, timeMs });
       changes.push(trafficState);
     }
     return changes.map((traffic) => ({
@@ -81,7 +81,7 @@ export class PodTraffic {
         (socket) => `${socketText(socket)}/${socket.protocol.toLowerCase()}`,
       );
       states.set('pod', { state: 'listening', subject, detail: sockets.join(', ') || 'on no port' });
-    } else if (this.#printed.has('pod')) {
+    } else if (this.#printedStates.has('pod')) {
       states.set('pod', { state: 'not observed', subject, detail: 'its sockets are no longer reported' });
     }
     for (const { id, text } of blockingFaults.filter(({ targets }) => targets.has(this.#podKey))) {

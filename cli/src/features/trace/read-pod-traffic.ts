@@ -53,7 +53,7 @@ export async function readPodTraffic(options: PodTrafficOptions): Promise<void> 
   while (!signal.aborted) {
     const [pods = [], latestFaults] = await Promise.all([
       readSockets(options).catch(warnOnce('pod sockets are unknown')),
-      readCuts(options).catch(warnOnce('active faults are unknown')),
+      readBlockingFaults(options).catch(warnOnce('active faults are unknown')),
     ]);
     if (signal.aborted) return;
     blockingFaults = latestFaults ?? blockingFaults;
@@ -84,7 +84,7 @@ async function readSockets(options: PodTrafficOptions): Promise<readonly Observe
   return pods;
 }
 
-async function readCuts(options: PodTrafficOptions): Promise<PodCut[]> {
+async function readBlockingFaults(options: PodTrafficOptions): Promise<PodCut[]> {
   const { context, knownCluster } = options;
   const response = await callComponent(options, 'chaos', chaosMethods.list);
   const { faults } = propertiesOf(response?.head);

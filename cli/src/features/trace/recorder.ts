@@ -14,7 +14,7 @@ import { withHistory } from '../../cluster/history-client.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { incidentEntries } from '../incidents/recorded-incidents.js';
 import { withShortDeadline } from '../incidents/short-deadline.js';
-import { pause, readFeed } from './component-feed.js';
+import { sleepUnlessAborted, readFeed } from './component-feed.js';
 import { parseMessageRecords } from './message-records.js';
 
 /** How long records are buffered, so that records from different components can be sorted by time. */
@@ -51,7 +51,7 @@ export async function flushPeriodically(
   signal: AbortSignal,
 ): Promise<void> {
   while (!signal.aborted) {
-    await pause(world.timers, flushIntervalMs, signal);
+    await sleepUnlessAborted(world.timers, flushIntervalMs, signal);
     recorder.flush(false);
     await file.flush();
   }
@@ -75,14 +75,14 @@ export class Recorder {
   readonly #options: RecorderOptions;
   readonly #componentNames: ReadonlySet<string>;
   readonly #counts = { message: 0, span: 0, status: 0, raft: 0, fault: 0, note: 0 };
-  #pending: RecordingEntry[] = [];
+  #pendingEntries: RecordingEntry[] = [];
 
   constructor(options: RecorderOptions) {
     this.#options = options;
     this.#componentNames = new Set(options.specs.map(({ name }) => name));
   }
 
-  readers(): Promise<void>[] {
+  startReaders(): Promise<void>[] {
     const { specs, clients, startedAtMs, host, stop } = this.#options;
     const { timers } = host.world;
     const feedOptions = { sinceMs: startedAtMs, signal: stop.signal };
@@ -116,8 +116,8 @@ export class Recorder {
   flush(isFinal: boolean): void {
     const { host, startedAtMs, writer, stop } = this.#options;
     const settled = isFinal ? Number.POSITIVE_INFINITY : host.world.clock.nowMs() - startedAtMs - settleMs;
-    const dueEntries = this.#pending.filter(({ t }) => t <= settled).sort((a, b) => a.t - b.t);
-    this.#pending = this.#pending.filter(({ t }) => t > settled);
+    const dueEntries = this.#pendingEntries.filter(({ t }) => t <= settled).sort((a, b) => a.t - b.t);
+    this.#pendingEntries = this.#pendingEntries.filter(({ t }) => t > settled);
     for (const entry of dueEntries) {
       if (!writer.add(entry)) continue;
       for (const kind of ['message', 'span', 'status', 'raft', 'fault', 'note'] as const)
@@ -134,8 +134,8 @@ export class Recorder {
 
   add(entry: RecordingEntry): void {
     if (entry.t < 0) return; // The entry is older than the recording.
-    this.#pending.push(entry);
-    if (this.#pending.length > pendingMax) this.flush(true);
+    this.#pendingEntries.push(entry);
+    if (this.#pendingEntries.length > pendingMax) this.flush(true);
   }
 
   #offsetOf(timeMs: number): number {
@@ -194,10 +194,10 @@ export class Recorder {
     const { host, stop, supervisor } = this.#options;
     while (!stop.signal.aborted) {
       const t = this.#currentOffset();
-      const [status, raft] = await Promise.all([this.#status(supervisor), this.#raftStatuses()]);
+      const [status, raft] = await Promise.all([this.#status(supervisor), this.#readRaftStatuses()]);
       this.add({ t, status });
       if (raft.length > 0) this.add({ t, raft });
-      await pause(host.world.timers, statusPollMs, stop.signal);
+      await sleepUnlessAborted(host.world.timers, statusPollMs, stop.signal);
     }
   }
 
@@ -212,7 +212,7 @@ export class Recorder {
     return Promise.all(this.#targets().map((target) => queryComponentStatus(world, target, target.client)));
   }
 
-  async #raftStatuses(): Promise<RaftMemberStatus[]> {
+  async #readRaftStatuses(): Promise<RaftMemberStatus[]> {
     const members = this.#targets().filter(({ kind }) => kind === 'etcd-raft');
     const { values } = await queryComponents(this.#options.host.world, members, (client, callOptions) =>
       client.request('debug.raft', { head: {}, payload: noBytes }, callOptions),

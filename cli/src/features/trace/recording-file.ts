@@ -24,20 +24,20 @@ export interface RecordingFile {
 
 export async function createRecordingFile(disk: Disk, path: string): Promise<RecordingFile> {
   const file = await disk.open(path, { create: true, truncate: true });
-  return path.endsWith('.gz') ? createGzipWriter(file) : plainWriter(file);
+  return path.endsWith('.gz') ? createGzipWriter(file) : createPlainWriter(file);
 }
 
-function plainWriter(file: DiskFile): RecordingFile {
+function createPlainWriter(file: DiskFile): RecordingFile {
   let position = 0;
-  let pending: string[] = [];
+  let bufferedText: string[] = [];
   const flush = async () => {
-    const bytes = new TextEncoder().encode(pending.join(''));
-    pending = [];
+    const bytes = new TextEncoder().encode(bufferedText.join(''));
+    bufferedText = [];
     await file.write(position, [bytes]);
     position += bytes.byteLength;
   };
   return {
-    write: (text) => void pending.push(text),
+    write: (text) => void bufferedText.push(text),
     flush,
     close: async () => {
       await flush();

@@ -15,7 +15,7 @@ const readPattern = /^(GET|store\.range)\b/;
 /** The reads that apiservers and etcd members make to serve a request. */
 const storeReads = /^(store\.range|ReadIndex)/;
 const writeKinds = ['store.txn', 'store.txn ok'];
-const replication = /^(AppendEntries|AppendEntriesReply|Commit)$/;
+const replicationPattern = /^(AppendEntries|AppendEntriesReply|Commit)$/;
 /** A Raft replication message within this time of a write is attributed to that write. */
 const bucketWidthMs = 100;
 /** Limit of remembered time buckets. With a write in each of them, this is a quarter of an hour. */
@@ -60,7 +60,7 @@ export class RoutineMessages {
     if (kind === 'dns AAAA' && record.key.endsWith(' NODATA')) return true;
     if (storeReads.test(kind) && !isObservation(record))
       return this.#observerReads.hasTimeNear(timeMs) && !this.#otherReads.hasTimeNear(timeMs);
-    return replication.test(kind) && this.#routineWrites.hasTimeNear(timeMs) && !this.#otherWrites.hasTimeNear(timeMs);
+    return replicationPattern.test(kind) && this.#routineWrites.hasTimeNear(timeMs) && !this.#otherWrites.hasTimeNear(timeMs);
   }
 }
 

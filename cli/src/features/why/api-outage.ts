@@ -67,7 +67,7 @@ export async function probeApi(
   const diagnoseOutage = async (): Promise<ApiState> => {
     const [caches, roles] = await Promise.all([
       readCaches(queries, apiservers),
-      queries.queryAll(members, raftRole),
+      queries.queryAll(members, queryRaftRole),
     ]);
     const [newestCache] = caches.values.toSorted((a, b) => b.value - a.value);
     const etcdIssue = etcdProblem(roles);
@@ -119,7 +119,7 @@ function createRenewalQuery(query: Readonly<Record<string, string>>): QueryWork<
   };
 }
 
-const raftRole: QueryWork<unknown> = async (client, callOptions) =>
+const queryRaftRole: QueryWork<unknown> = async (client, callOptions) =>
   propertiesOf((await client.request('debug.status', { head: {}, payload: noBytes }, callOptions)).head).role;
 
 /**
@@ -127,12 +127,12 @@ const raftRole: QueryWork<unknown> = async (client, callOptions) =>
  * respond is assumed to be healthy.
  */
 export function etcdProblem({ values, missing }: PartialResult<unknown>): string | undefined {
-  const responding = values.filter(({ value }) => value !== 'learner').length;
-  const voters = responding + missing.length;
+  const respondingCount = values.filter(({ value }) => value !== 'learner').length;
+  const voters = respondingCount + missing.length;
   const busyCount = missing.filter(({ reason }) => reason === 'busy').length;
   if (voters === 0) return undefined;
-  if (responding + busyCount <= voters / 2)
-    return `etcd has no quorum (${responding} of ${voters} members responding)`;
+  if (respondingCount + busyCount <= voters / 2)
+    return `etcd has no quorum (${respondingCount} of ${voters} members responding)`;
   return busyCount > 0 || values.some(({ value }) => value === 'leader')
     ? undefined
     : 'etcd has no reachable leader';

@@ -15,7 +15,7 @@ const admissionDeadlineMs = 30_000;
  * Queries history-0 for a decision that another scheduler made, or that the active scheduler no longer has in
  * memory.
  */
-export async function recordedDecision(
+export async function queryRecordedDecision(
   terminal: Terminal,
   { history }: WhySession,
   uid: string | undefined,
@@ -64,7 +64,7 @@ export async function schedulerDecisions(
 }
 
 /** Returns the first Pod, or the pod template of the first workload. */
-export function podOf(manifests: readonly KubeObject[], namespace: string): KubeObject {
+export function extractPod(manifests: readonly KubeObject[], namespace: string): KubeObject {
   for (const manifest of manifests) {
     const manifestNamespace = manifest.metadata.namespace ?? namespace;
     if (manifest.kind === 'Pod')

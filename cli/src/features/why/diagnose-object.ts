@@ -108,15 +108,15 @@ function withDependencies(
   directFindings: readonly Finding[],
   causes: readonly Finding[],
 ): readonly Finding[] {
-  const rootOf = ({ links, changes }: Finding) => {
+  const rootCauseKey = ({ links, changes }: Finding) => {
     const [link, change] = [links.at(-1), changes.at(-1)];
     return change ? `${nameOf(change)} ${change.timeMs}` : link && `${nameOf(link)} ${link.text}`;
   };
-  const roots = new Set(directFindings.map(rootOf));
+  const rootCauseKeys = new Set(directFindings.map(rootCauseKey));
   const healthyText = directFindings.find(({ state }) => state === 'works')?.links[0]?.text;
   const text = healthyText ? `${healthyText}, but a dependency is failing` : 'has a failing dependency';
   const dependencyFindings = causes
-    .filter((cause) => !roots.has(rootOf(cause)) && roots.add(rootOf(cause)))
+    .filter((cause) => !rootCauseKeys.has(rootCauseKey(cause)) && rootCauseKeys.add(rootCauseKey(cause)))
     .map(
       (cause): Finding => ({
         ...prependSymptom(target, text, cause),

@@ -6,7 +6,7 @@ import {
   createFinding,
   get,
   diagnoseNotReady,
-  probablyBecause,
+  appendProbableCause,
   refOf,
   worst,
 } from '@kubelab/history-service/diagnosis';
@@ -65,8 +65,8 @@ export async function findNodeDisruption(evidence: LiveEvidence, name: string): 
       notReadyFinding ? 'is NotReady' : 'is unavailable, although the API still shows it as Ready',
       cause,
     );
-  const related = evidence.faults.find(({ targets }) => targets.includes(name));
-  return notReadyFinding && related ? probablyBecause(notReadyFinding, faultFinding(related)) : notReadyFinding;
+  const relatedFault = evidence.faults.find(({ targets }) => targets.includes(name));
+  return notReadyFinding && relatedFault ? appendProbableCause(notReadyFinding, faultFinding(relatedFault)) : notReadyFinding;
 }
 
 /**
@@ -74,7 +74,7 @@ export async function findNodeDisruption(evidence: LiveEvidence, name: string): 
  * clients. Pods outlive their kubelet, so a failed node alone is `doubtful`. With `includesPeers`, the result
  * also covers faults that target other pods or only slow traffic down.
  */
-export async function podDisruption(
+export async function findPodDisruption(
   evidence: LiveEvidence,
   pod: Pod,
   includesPeers: boolean,

@@ -9,7 +9,7 @@ import {
   get,
   hasOtherController,
   isProblem,
-  portOf,
+  findBackendPort,
   type Ref,
   refOf,
   sourceOf,
@@ -18,7 +18,7 @@ import {
   worst,
 } from '@kubelab/history-service/diagnosis';
 import { isFinished } from '@kubelab/network-policy';
-import { findKindFailure, findNodeDisruption, podDisruption } from './disruptions.js';
+import { findKindFailure, findNodeDisruption, findPodDisruption } from './disruptions.js';
 import type { LiveEvidence } from './read-evidence.js';
 import { podsBehind, type ServiceUse, serviceDisruptions } from './service-disruptions.js';
 
@@ -102,7 +102,7 @@ async function findDisruptions(
   const runningPods = pods.filter(
     (pod) => !isFinished(pod) && (includesTerminating || !pod.metadata.deletionTimestamp),
   );
-  const causes = (await Promise.all(runningPods.map((pod) => podDisruption(evidence, pod, false)))).flatMap(
+  const causes = (await Promise.all(runningPods.map((pod) => findPodDisruption(evidence, pod, false)))).flatMap(
     (finding) => finding ?? [],
   );
   const cause = worst(causes);
@@ -129,7 +129,7 @@ async function ingressDisruptions(evidence: LiveEvidence, target: Ref): Promise<
     const { name } = backend;
     const service = await get(evidence, 'Service', { ...target, name });
     const causes = service
-      ? await serviceDisruptions(evidence, service, { port: portOf(service, backend) })
+      ? await serviceDisruptions(evidence, service, { port: findBackendPort(service, backend) })
       : [];
     // An ingress controller connects to the pods directly.
     const podCauses = causes.filter(({ links }) => links.some(({ kind }) => kind === 'Pod'));

@@ -49,12 +49,12 @@ export async function observeConnection(
   const lacksProxy =
     clusterIp && clusterIp !== 'None' && !evidence.isProxyInKernel && findKindFailure(evidence, 'kube-proxy');
   const dnsFailure = from && targetService && (await findDnsFailure(evidence, from, targetService));
-  const reasons = (dnsFailure?.links ?? []).map((link) => `${nameOf(link)} ${link.text}`);
+  const dnsReasons = (dnsFailure?.links ?? []).map((link) => `${nameOf(link)} ${link.text}`);
   const isDnsBroken = dnsFailure?.state === 'broken';
   const problems = [
     ...(lacksProxy ? ['no kube-proxy is running'] : []),
     ...(isDnsBroken
-      ? [`the name of the Service cannot be resolved, because ${reasons.join(', because ')}`]
+      ? [`the name of the Service cannot be resolved, because ${dnsReasons.join(', because ')}`]
       : []),
   ];
   const isDnsMainProblem = isDnsBroken && !lacksProxy && report.problem === undefined;
@@ -67,7 +67,7 @@ export async function observeConnection(
     problem: report.problem ?? problems[0],
     answers,
     notes: [
-      ...(isDnsMainProblem ? [] : reasons),
+      ...(isDnsMainProblem ? [] : dnsReasons),
       ...clusterNotes(evidence, dnsFailure ? [dnsFailure] : []),
       ...historyNotes(evidence),
     ],

@@ -8,7 +8,7 @@ import {
   type Finding,
   createFinding,
   isKind,
-  readyCount,
+  countReadyEndpoints,
   refOf,
   respondsToClients,
   selects,
@@ -18,7 +18,7 @@ import {
 } from '@kubelab/history-service/diagnosis';
 import { addressesOf, isFinished } from '@kubelab/network-policy';
 import { fallbackPortOffset } from '@kubelab/world/helpers';
-import { findComponentFailure, faultFinding, instancesOf, findKindFailure, podDisruption } from './disruptions.js';
+import { findComponentFailure, faultFinding, instancesOf, findKindFailure, findPodDisruption } from './disruptions.js';
 import type { LiveEvidence } from './read-evidence.js';
 
 /** Only connections more recent than this count as evidence of a Service's current health. */
@@ -73,10 +73,10 @@ export async function serviceDisruptions(
   if (service.spec?.type === 'ExternalName') return [];
   const { all, ready } = await podsBehind(evidence, service);
   const podDisruptions = async (pods: readonly Pod[], includesPeers: boolean) =>
-    (await Promise.all(pods.map((pod) => podDisruption(evidence, pod, includesPeers)))).flatMap(
+    (await Promise.all(pods.map((pod) => findPodDisruption(evidence, pod, includesPeers)))).flatMap(
       (disruption) => disruption ?? [],
     );
-  if (readyCount(keyOf(service), await evidence.list('EndpointSlice', ref.namespace)) === 0) {
+  if (countReadyEndpoints(keyOf(service), await evidence.list('EndpointSlice', ref.namespace)) === 0) {
     const cause = worst(
       await podDisruptions(
         all.filter((pod) => !isFinished(pod)),
@@ -88,11 +88,11 @@ export async function serviceDisruptions(
   const totalTraffic = await evidence.traffic(keyOf(service));
   const traffic = port ? trafficOfPort(totalTraffic, port) : totalTraffic;
   const stalled = await stalledConnections(evidence, service, ready, port);
-  const responding = await Promise.all(
+  const podResponds = await Promise.all(
     ready.map((pod) => respondsToClients(evidence, pod, nowMs - recentMs)),
   );
   const isServing =
-    responding.includes(true) || acceptsConnections(traffic, { nowMs, sinceMs: nowMs - recentMs });
+    podResponds.includes(true) || acceptsConnections(traffic, { nowMs, sinceMs: nowMs - recentMs });
   const isFailing = stalled > 0 || nowMs - (traffic.failures?.toMs ?? 0) < recentMs;
   const pathFindings = pathDisruptions(evidence, service, { isServing, isInternal });
   const findings: Finding[] = [];
@@ -102,7 +102,7 @@ export async function serviceDisruptions(
   const failedCount = causes.filter(({ state }) => state === 'broken').length;
   if (cause !== undefined && failedCount > 0) {
     // A frozen pod's kernel still accepts connections, so only response data proves that a pod is serving.
-    const affectsAll = failedCount === ready.length && !responding.includes(true);
+    const affectsAll = failedCount === ready.length && !podResponds.includes(true);
     const text = affectsAll
       ? 'does not respond'
       : `sends traffic to failed pods: ${failedCount} of ${pluralize(ready.length, 'ready endpoint')}`;
@@ -154,12 +154,12 @@ function pathDisruptions(
   if (clusterIP !== 'None' && !evidence.isProxyInKernel) {
     const total = findKindFailure(evidence, 'kube-proxy');
     // Ignore the kube-proxy of a failed node, because no clients are running there.
-    const [partial] = instancesOf(evidence, 'kube-proxy')
+    const [proxyFailure] = instancesOf(evidence, 'kube-proxy')
       .filter((name) => !findComponentFailure(evidence, name.replace('kube-proxy', 'node')))
       .flatMap((name) => findComponentFailure(evidence, name) ?? []);
     if (total) findings.push(prependSymptom(ref, 'cannot be reached: no kube-proxy is running', total));
-    else if (partial && !isServing)
-      findings.push({ ...prependSymptom(ref, 'may be unreachable from some nodes', partial), state: 'doubtful' });
+    else if (proxyFailure && !isServing)
+      findings.push({ ...prependSymptom(ref, 'may be unreachable from some nodes', proxyFailure), state: 'doubtful' });
   }
   const balancerFailure =
     type === 'NodePort' || type === 'LoadBalancer' ? findKindFailure(evidence, 'load-balancer') : undefined;

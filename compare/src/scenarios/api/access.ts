@@ -4,8 +4,8 @@
 import type { Scenario } from '../../contract.js';
 import { idleSpec, runScript } from './script.js';
 
-const rbac = 'rbac.authorization.k8s.io/v1';
-const reviews = '/apis/authorization.k8s.io/v1';
+const rbacApi = 'rbac.authorization.k8s.io/v1';
+const authorizationPath = '/apis/authorization.k8s.io/v1';
 const asAda = 'impersonate-user:ada';
 const asNode = 'impersonate-user:system:node:$NS impersonate-group:system:nodes';
 
@@ -16,12 +16,12 @@ export const accessScenarios: readonly Scenario[] = [
       runScript(
         session,
         `
-        POST ${rbac}/roles {metadata: {name: a}, rules: [{apiGroups: [''], resources: [pods, pods/log],
+        POST ${rbacApi}/roles {metadata: {name: a}, rules: [{apiGroups: [''], resources: [pods, pods/log],
           verbs: [get, list]}, {apiGroups: [''], resources: [secrets], resourceNames: [a], verbs: ['*']},
           {apiGroups: [rbac.authorization.k8s.io], resources: ['*'], verbs: [create]}]}
-        POST ${rbac}/rolebindings {metadata: {name: a}, roleRef: {kind: Role, name: a}, subjects: [{kind:
+        POST ${rbacApi}/rolebindings {metadata: {name: a}, roleRef: {kind: Role, name: a}, subjects: [{kind:
           User, name: ada}, {kind: ServiceAccount, name: default}]}
-        POST ${rbac}/rolebindings {metadata: {name: b}, roleRef: {kind: Role, name: absent}, subjects:
+        POST ${rbacApi}/rolebindings {metadata: {name: b}, roleRef: {kind: Role, name: absent}, subjects:
           [{kind: Group, name: lost}]}
         settle
         GET v1/pods ${asAda}
@@ -31,19 +31,19 @@ export const accessScenarios: readonly Scenario[] = [
         GET apps/v1/deployments/a/scale ${asAda} impersonate-group:lost
         GET /metrics ${asAda}
         GET /api impersonate-user:system:anonymous
-        POST ${rbac}/roles ${asAda} {metadata: {name: b}, rules: [{apiGroups: ['', apps], resources: [pods],
+        POST ${rbacApi}/roles ${asAda} {metadata: {name: b}, rules: [{apiGroups: ['', apps], resources: [pods],
           verbs: [get, delete]}]}
-        POST ${rbac}/rolebindings ${asAda} {metadata: {name: c}, roleRef: {kind: ClusterRole, name:
+        POST ${rbacApi}/rolebindings ${asAda} {metadata: {name: c}, roleRef: {kind: ClusterRole, name:
           cluster-admin}}
-        POST ${rbac}/rolebindings ${asAda} {metadata: {name: c}, roleRef: {kind: Role, name: absent}}
-        POST ${reviews}/subjectaccessreviews {spec: {user: ada, resourceAttributes: {namespace: $NS, verb:
+        POST ${rbacApi}/rolebindings ${asAda} {metadata: {name: c}, roleRef: {kind: Role, name: absent}}
+        POST ${authorizationPath}/subjectaccessreviews {spec: {user: ada, resourceAttributes: {namespace: $NS, verb:
           get, resource: pods}}}
-        POST ${reviews}/subjectaccessreviews {spec: {groups: [lost], resourceAttributes: {namespace:
+        POST ${authorizationPath}/subjectaccessreviews {spec: {groups: [lost], resourceAttributes: {namespace:
           $NS}}}
-        POST ${reviews}/subjectaccessreviews {spec: {}}
-        POST ${reviews}/selfsubjectaccessreviews ${asAda} {spec: {nonResourceAttributes: {path: /api, verb:
+        POST ${authorizationPath}/subjectaccessreviews {spec: {}}
+        POST ${authorizationPath}/selfsubjectaccessreviews ${asAda} {spec: {nonResourceAttributes: {path: /api, verb:
           get}}}
-        POST ${reviews}/selfsubjectrulesreviews {spec: {}}
+        POST ${authorizationPath}/selfsubjectrulesreviews {spec: {}}
         POST authorization.k8s.io/v1/localsubjectaccessreviews {spec: {user: ada, resourceAttributes:
           {namespace: other}}}
         POST /apis/authentication.k8s.io/v1/selfsubjectreviews
@@ -59,9 +59,9 @@ export const accessScenarios: readonly Scenario[] = [
       runScript(
         session,
         `
-        POST ${rbac}/roles quiet {metadata: {name: a}, rules: [{apiGroups: [''], resources: ['*'], verbs:
+        POST ${rbacApi}/roles quiet {metadata: {name: a}, rules: [{apiGroups: [''], resources: ['*'], verbs:
           [update, patch]}]}
-        POST ${rbac}/rolebindings quiet {metadata: {name: a}, roleRef: {kind: Role, name: a}, subjects:
+        POST ${rbacApi}/rolebindings quiet {metadata: {name: a}, roleRef: {kind: Role, name: a}, subjects:
           [{kind: User, name: ada}]}
         settle
         APPLY v1/configmaps/a?fieldManager=a ${asAda} {apiVersion: v1, kind: ConfigMap, metadata: {name: a}}

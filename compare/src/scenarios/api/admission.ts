@@ -6,7 +6,7 @@ import { idleSpec, runScript, workload } from './script.js';
 
 const security = 'pod-security.kubernetes.io';
 const admissionPath = '/apis/admissionregistration.k8s.io/v1';
-export const policies = `${admissionPath}/validatingadmissionpolicies`;
+export const policiesPath = `${admissionPath}/validatingadmissionpolicies`;
 export const bindingsPath = `${admissionPath}/validatingadmissionpolicybindings`;
 export const namespaceSelector = 'namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: $NS}}';
 export const secretCreationRule =
@@ -95,7 +95,7 @@ export const admissionScenarios: readonly Scenario[] = [
       runScript(
         session,
         `
-        POST ${policies} {metadata: {name: $NS}, spec: {paramKind: {apiVersion: v1, kind: ConfigMap},
+        POST ${policiesPath} {metadata: {name: $NS}, spec: {paramKind: {apiVersion: v1, kind: ConfigMap},
           matchConstraints: {${namespaceSelector}, resourceRules: [${secretCreationRule}]}, variables: [{name: size,
           expression: 'size(object.data)'}], validations: [{expression: 'variables.size <=
           int(params.data.max)', messageExpression: '"has " + string(variables.size)', reason: Forbidden},
@@ -114,7 +114,7 @@ export const admissionScenarios: readonly Scenario[] = [
         settle
         settle
         POST v1/secrets {metadata: {name: b}, stringData: {a: a, b: b}}
-        GET ${policies}/$NS`,
+        GET ${policiesPath}/$NS`,
       ),
   },
   {

@@ -5,7 +5,7 @@ import type { Scenario } from '../../contract.js';
 import { runScript } from './script.js';
 
 const configMapHeader = 'apiVersion: v1, kind: ConfigMap, metadata: {name: a}';
-const podTemplate = 'apiVersion: v1, kind: PodTemplate, metadata: {name: a}';
+const podTemplateHeader = 'apiVersion: v1, kind: PodTemplate, metadata: {name: a}';
 
 export const applyScenarios: readonly Scenario[] = [
   {
@@ -44,22 +44,22 @@ export const applyScenarios: readonly Scenario[] = [
       runScript(
         session,
         `
-        APPLY v1/podtemplates/a?fieldManager=a {${podTemplate}, template: {metadata: {creationTimestamp: null},
+        APPLY v1/podtemplates/a?fieldManager=a {${podTemplateHeader}, template: {metadata: {creationTimestamp: null},
           spec: {imagePullSecrets: [{name: a}], hostPID: false, containers: [{name: a, image: a, env: [],
           args: [], resources: {}, ports: [{containerPort: 80}], readinessProbe: {tcpSocket: {port:
           80}}}]}}}
-        APPLY v1/podtemplates/a?fieldManager=b {${podTemplate}, template: {spec: {nodeSelector: {a: b},
+        APPLY v1/podtemplates/a?fieldManager=b {${podTemplateHeader}, template: {spec: {nodeSelector: {a: b},
           containers: [{name: b, image: b}, {name: a, env: [{name: A, valueFrom: {resourceFieldRef:
           {resource: limits.cpu}}}]}]}}}
-        APPLY v1/podtemplates/a?fieldManager=c {${podTemplate}, template: {spec: {nodeSelector: {c: d},
+        APPLY v1/podtemplates/a?fieldManager=c {${podTemplateHeader}, template: {spec: {nodeSelector: {c: d},
           containers: [{name: b, image: c}]}}}
-        APPLY v1/podtemplates/a?fieldManager=c {${podTemplate}, template: {spec: {containers: [{name: b}, {name:
+        APPLY v1/podtemplates/a?fieldManager=c {${podTemplateHeader}, template: {spec: {containers: [{name: b}, {name:
           b}]}}}
-        APPLY v1/podtemplates/a?fieldManager=c {${podTemplate}, template: {spec: {containers: [{image: b}]}}}
-        APPLY v1/podtemplates/a?fieldManager=a {${podTemplate}, template: {spec: {containers: [{name: a, image:
+        APPLY v1/podtemplates/a?fieldManager=c {${podTemplateHeader}, template: {spec: {containers: [{image: b}]}}}
+        APPLY v1/podtemplates/a?fieldManager=a {${podTemplateHeader}, template: {spec: {containers: [{name: a, image:
           a}]}}}
         STRATEGIC v1/podtemplates/a {template: {spec: {containers: [{name: b, workingDir: /a}]}}}
-        APPLY v1/podtemplates/a?fieldManager=b {${podTemplate}}
+        APPLY v1/podtemplates/a?fieldManager=b {${podTemplateHeader}}
         MERGE v1/podtemplates/a {template: {spec: {containers: [{name: a, image: a, env: [{name: A, value:
           a}, {name: A, value: b}]}]}}}`,
       ),

@@ -2,7 +2,7 @@
 // step notation.
 
 import type { Scenario } from '../../contract.js';
-import { bindingsPath, namespaceSelector, policies, secretCreationRule } from './admission.js';
+import { bindingsPath, namespaceSelector, policiesPath, secretCreationRule } from './admission.js';
 import { idleSpec, runScript, workload } from './script.js';
 
 const webhook = `{name: a.example.com, ${namespaceSelector}, rules: [${secretCreationRule}], sideEffects: None,
@@ -19,7 +19,7 @@ export const auditScenarios: readonly Scenario[] = [
         `
         MERGE /api/v1/namespaces/$NS quiet {metadata: {labels: {pod-security.kubernetes.io/audit:
           baseline}}}
-        POST ${policies} quiet {metadata: {name: $NS}, spec: {matchConstraints: {${namespaceSelector},
+        POST ${policiesPath} quiet {metadata: {name: $NS}, spec: {matchConstraints: {${namespaceSelector},
           resourceRules: [${secretCreationRule}]}, validations: [{expression: 'true'}, {expression: 'false', message:
           never}], auditAnnotations: [{key: name, valueExpression: 'string(object.metadata.name)'}, {key:
           none, valueExpression: 'null'}]}}

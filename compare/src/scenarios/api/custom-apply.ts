@@ -8,7 +8,7 @@ import { runScript } from './script.js';
 const version = (versionName: string, properties: string) =>
   `{name: ${versionName}, served: true, storage: ${versionName === 'v1'}, schema: {openAPIV3Schema: {type: object,
           properties: {spec: {type: object, properties: {size: {type: integer}, ${properties}}}}}}}`;
-const ports = (listMapKey: string) =>
+const portsSchema = (listMapKey: string) =>
   `ports: {type: array, x-kubernetes-list-type: map, x-kubernetes-list-map-keys: [${listMapKey}], items: {type:
           object, required: [${listMapKey}], properties: {name: {type: string}, port: {type: integer}}}}`;
 const tags = (type: string) =>
@@ -47,8 +47,8 @@ export const customApplyScenarios: readonly Scenario[] = [
       runScript(
         session,
         `
-        POST ${crdsPath} quiet {${crdPrefix}, versions: [${version('v1', ports('name'))},
-          ${version('v2', ports('port'))}]}}
+        POST ${crdsPath} quiet {${crdPrefix}, versions: [${version('v1', portsSchema('name'))},
+          ${version('v2', portsSchema('port'))}]}}
         settle
         ${beginApply('a')}, spec: {size: 1, ports: [{name: a, port: 1}, {name: b, port: 2}]}}
         ${beginApply('b', 'v2')}, spec: {ports: [{name: c, port: 1}]}}
@@ -78,8 +78,8 @@ export const customApplyScenarios: readonly Scenario[] = [
       runScript(
         session,
         `
-        POST ${crdsPath} quiet {${crdPrefix}, versions: [${version('v1', ports('name'))},
-          ${version('v2', ports('name'))}]}}
+        POST ${crdsPath} quiet {${crdPrefix}, versions: [${version('v1', portsSchema('name'))},
+          ${version('v2', portsSchema('name'))}]}}
         settle
         ${beginApply('a')}, spec: {size: 1, ports: [{name: a, port: 1}, {name: b, port: 2}]}}
         ${beginApply('b', 'v2')}, spec: {size: 1}}

@@ -7,7 +7,7 @@ import { untilEvent, untilGone, untilPhase } from '../cluster/steps.js';
 import { untilCondition, exitPod, makeReady } from '../workloads/steps.js';
 
 export const tableType = 'application/json;as=Table;v=v1;g=meta.k8s.io';
-const patches = new Map(Object.entries(patchTypes).map(([name, type]) => [name.toUpperCase(), type]));
+const patchTypeByVerb = new Map(Object.entries(patchTypes).map(([name, type]) => [name.toUpperCase(), type]));
 
 /**
  * Runs one step for each line. Lines with a deeper indentation continue the step, and $NS is the namespace.
@@ -35,7 +35,7 @@ export async function runScript(session: Session, text: string): Promise<void> {
     const [verb = '', ...words] = step.split(' ');
     const action = actionsByVerb.get(verb);
     if (action !== undefined) await action(session, words);
-    else await session.request({ ...requestOf(step, session.namespace), label: line.slice(0, 150) });
+    else await session.request({ ...parseRequest(step, session.namespace), label: line.slice(0, 150) });
   }
 }
 
@@ -50,7 +50,7 @@ const actionsByVerb = new Map<string, (session: Session, words: string[]) => Pro
   ['watch', watch],
   ['step', async (session, [number]) => session.record(`step ${number}`, true)],
   ['settle', (session) => session.settle()],
-  ['snapshot', (session, [label = '', ...random]) => session.snapshot(label, { random })],
+  ['snapshot', (session, [label = '', ...nondeterministic]) => session.snapshot(label, { nondeterministic })],
   ['ready', (session, [podCount = '1']) => makeReady(session, Number(podCount))],
   ['exit', (session, [code]) => exitPod(session, Number(code))],
   ['condition', (session, [target = '', name = '']) => untilCondition(session, target, name)],
@@ -84,16 +84,16 @@ async function withReferences(session: Session, step: string): Promise<string> {
 
 export const yaml = (text: string): unknown => parseDocuments(text)[0];
 
-function requestOf(step: string, namespace: string): Request {
+function parseRequest(step: string, namespace: string): Request {
   const [, head = '', body] = /^(.*?)(?: ([[{].*))?$/.exec(step) ?? [];
   const [verb = '', target = '', ...options] = head.split(' ');
   const headerPairs = options.filter((option) => option.includes(':')).map((option) => option.split(/:(.*)/));
   const namespacedPath = target.replace(/(?<=^|\/)v\d\w*\//, `$&namespaces/${namespace}/`);
   return {
-    method: patches.has(verb) ? 'PATCH' : verb,
+    method: patchTypeByVerb.has(verb) ? 'PATCH' : verb,
     path: target.startsWith('/') ? target : `/${target.startsWith('v1/') ? 'api' : 'apis'}/${namespacedPath}`,
     headers: {
-      'content-type': patches.get(verb) ?? 'application/json',
+      'content-type': patchTypeByVerb.get(verb) ?? 'application/json',
       ...(options.includes('table') ? { accept: tableType } : {}),
       ...Object.fromEntries(headerPairs),
     },

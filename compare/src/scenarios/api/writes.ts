@@ -210,16 +210,16 @@ export const writeScenarios: readonly Scenario[] = [
       await session.kubelet.holdTermination(true);
       const spec = { nodeName: 'node-0', containers: [{ name: 'c', image: 'app' }] };
       await session.create({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' }, spec });
-      const remove = async (gracePeriodSeconds: number) => {
+      const deleteAndGetDeadline = async (gracePeriodSeconds: number) => {
         await session.delete('pods/a', { gracePeriodSeconds });
         const metadata = (await session.get('pods/a'))?.metadata;
         session.record(`the period after ${gracePeriodSeconds}`, metadata?.deletionGracePeriodSeconds);
         return Date.parse(metadata?.deletionTimestamp ?? '');
       };
-      const firstDeadlineMs = await remove(300);
+      const firstDeadlineMs = await deleteAndGetDeadline(300);
       await sleep(3_000);
-      session.record('milliseconds earlier', firstDeadlineMs - (await remove(200)));
-      await remove(2);
+      session.record('milliseconds earlier', firstDeadlineMs - (await deleteAndGetDeadline(200)));
+      await deleteAndGetDeadline(2);
     },
   },
 ];

@@ -144,7 +144,7 @@ async function startWebhook(replies: Readonly<Record<string, Reply>>) {
 }
 
 /** Registers webhooks. Each webhook matches only the Secrets that are labelled `hook=<webhook name>`. */
-async function register(
+async function registerWebhooks(
   session: Session,
   type: string,
   hooks: Readonly<Record<string, object>>,
@@ -178,7 +178,7 @@ function createSecret(session: Session, hook: string, name: string): Promise<Api
   });
 }
 
-const respondingWith = (type: string): Scenario => ({
+const makeAdmissionScenario = (type: string): Scenario => ({
   name: `broken-${type.toLowerCase()}-answers`,
   steps: Object.keys(admissionReplies).join(),
   async run(session) {
@@ -188,7 +188,7 @@ const respondingWith = (type: string): Scenario => ({
       ignore: { clientConfig, failurePolicy: 'Ignore' },
       beta: { clientConfig, admissionReviewVersions: ['v2', 'v1beta1', 'v1'] },
     };
-    await register(session, type, hooks);
+    await registerWebhooks(session, type, hooks);
     for (const hook of Object.keys(hooks))
       for (const name of Object.keys(admissionReplies)) await createSecret(session, hook, name);
     await session.delete(`${type.toLowerCase()}webhookconfigurations/${session.namespace}`);
@@ -267,7 +267,7 @@ const connectionScenario: Scenario = {
       POST v1/services quiet {metadata: {name: headless}, spec: {clusterIP: None}}
       POST v1/services quiet {metadata: {name: web}, spec: {ports: [{port: 80}]}}`,
     );
-    await register(session, 'Validating', hooks);
+    await registerWebhooks(session, 'Validating', hooks);
     closedServer.close();
     for (const hook of Object.keys(hooks)) await createSecret(session, hook, hook);
     await session.delete(`validatingwebhookconfigurations/${namespace}`);
@@ -275,8 +275,8 @@ const connectionScenario: Scenario = {
 };
 
 export const brokenWebhookScenarios: readonly Scenario[] = [
-  respondingWith('Mutating'),
-  respondingWith('Validating'),
+  makeAdmissionScenario('Mutating'),
+  makeAdmissionScenario('Validating'),
   conversionScenario,
   connectionScenario,
 ];

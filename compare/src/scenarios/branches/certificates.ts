@@ -9,7 +9,7 @@ import { createCa } from '../authority.js';
 import { grantAllVerbs, encodedCsr, csrsPath } from './parts.js';
 
 const approvedCondition = "{type: Approved, status: 'True'}";
-const pemBlock = (type: string, content = 'YQ==') =>
+const makePemBlock = (type: string, content = 'YQ==') =>
   `-----BEGIN ${type}-----\n${content}\n-----END ${type}-----\n`;
 
 export const certificateScenarios: readonly Scenario[] = [
@@ -58,10 +58,10 @@ export const certificateScenarios: readonly Scenario[] = [
       );
       const target = `certificatesigningrequests/${session.namespace}`;
       for (const pem of [
-        pemBlock('A'),
-        pemBlock('CERTIFICATE'),
-        pemBlock('CERTIFICATE', 'a: b\n\nYQ=='),
-        certPem + pemBlock('A'),
+        makePemBlock('A'),
+        makePemBlock('CERTIFICATE'),
+        makePemBlock('CERTIFICATE', 'a: b\n\nYQ=='),
+        certPem + makePemBlock('A'),
         `a\n${certPem}`,
       ])
         await session.patch(`${target}/status`, { status: { certificate: btoa(pem) } });
@@ -72,19 +72,19 @@ export const certificateScenarios: readonly Scenario[] = [
     name: 'certificate-secrets',
     async run(session) {
       const [{ certPem, keyPem }, otherCa] = [await createCa('a'), await createCa('b')];
-      const pairs = {
+      const certKeyPairs = {
         good: [certPem, keyPem],
         combined: [keyPem + certPem, certPem + keyPem],
         swapped: [keyPem, certPem],
         certificates: [certPem, certPem],
         'other-key': [certPem, otherCa.keyPem],
-        'no-certificate': [pemBlock('A'), keyPem],
-        'no-key': [certPem, pemBlock('A')],
-        'bad-certificate': [pemBlock('CERTIFICATE'), keyPem],
-        'bad-key': [certPem, pemBlock('PRIVATE KEY')],
-        dots: [pemBlock('CERTIFICATE', '...'), keyPem],
+        'no-certificate': [makePemBlock('A'), keyPem],
+        'no-key': [certPem, makePemBlock('A')],
+        'bad-certificate': [makePemBlock('CERTIFICATE'), keyPem],
+        'bad-key': [certPem, makePemBlock('PRIVATE KEY')],
+        dots: [makePemBlock('CERTIFICATE', '...'), keyPem],
       };
-      for (const [name, [certificate, key]] of Object.entries(pairs)) {
+      for (const [name, [certificate, key]] of Object.entries(certKeyPairs)) {
         const stringData = { 'tls.crt': certificate, 'tls.key': key };
         await session.create({
           apiVersion: 'v1',

@@ -4,7 +4,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Pod } from '@kubelab/api';
 import type { Scenario } from '../../contract.js';
-import { bindingsPath, policies } from '../api/admission.js';
+import { bindingsPath, policiesPath } from '../api/admission.js';
 import { runScript, scripted, workload } from '../api/script.js';
 import { podYaml, pvcSpec } from './parts.js';
 
@@ -94,7 +94,7 @@ export const controllerScenarios: readonly Scenario[] = [
   scripted(
     'namespace-refused-deletions',
     `
-    POST ${policies} quiet {metadata: {name: $NS}, spec: {validations: [{expression: 'false'}], matchConstraints: {namespaceSelector:
+    POST ${policiesPath} quiet {metadata: {name: $NS}, spec: {validations: [{expression: 'false'}], matchConstraints: {namespaceSelector:
       {matchLabels: {kubernetes.io/metadata.name: $NS}}, resourceRules: [{apiGroups: [''], apiVersions: [v1], operations: [DELETE],
       resources: [pods, secrets]}]}}}
     POST ${bindingsPath} quiet {metadata: {name: $NS}, spec: {policyName: $NS, validationActions: [Deny]}}

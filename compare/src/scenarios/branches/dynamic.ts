@@ -2,7 +2,7 @@
 // kubelab, and the results are compared. ../api/script.ts describes the step notation.
 
 import type { Scenario } from '../../contract.js';
-import { bindingsPath, namespaceSelector, policies, secretCreationRule } from '../api/admission.js';
+import { bindingsPath, namespaceSelector, policiesPath, secretCreationRule } from '../api/admission.js';
 import { scripted } from '../api/script.js';
 import { withWebhook } from '../usage/webhooks.js';
 import { grantAllVerbs, podYaml } from './parts.js';
@@ -11,8 +11,8 @@ const admissionApi = 'admissionregistration.k8s.io/v1';
 const selectorsFor = (name: string) => `${namespaceSelector}, objectSelector: {matchLabels: {case: ${name}}}`;
 const denyAll = "validations: [{expression: 'false'}]";
 const withConfigMapParams = `paramKind: {apiVersion: v1, kind: ConfigMap}, ${denyAll}`;
-const param = (extraFields = '') => `paramRef: {name: a, parameterNotFoundAction: Deny, ${extraFields}}`;
-const policy = (name: string, spec: string) =>
+const paramRef = (extraFields = '') => `paramRef: {name: a, parameterNotFoundAction: Deny, ${extraFields}}`;
+const policyYaml = (name: string, spec: string) =>
   `{metadata: {name: $NS-${name}}, spec: {${spec}, matchConstraints: {${selectorsFor(name)}, resourceRules: [${secretCreationRule}]}}}`;
 const bindingYaml = (name: string, spec: string) =>
   `{metadata: {name: $NS-${name}}, spec: {policyName: $NS-${name}, validationActions: [Warn], ${spec}}}`;
@@ -22,11 +22,11 @@ const policyCases = Object.entries<readonly [string, string]>({
   'unknown-kind': [`paramKind: {apiVersion: v1, kind: Absent}, ${denyAll}`, ''],
   'ignored-kind': [
     `paramKind: {apiVersion: a.io/v1, kind: Absent}, failurePolicy: Ignore, ${denyAll}`,
-    param(),
+    paramRef(),
   ],
-  'no-param': [withConfigMapParams, param()],
+  'no-param': [withConfigMapParams, paramRef()],
   'no-ref': [withConfigMapParams, ''],
-  'cluster-param': [`paramKind: {apiVersion: v1, kind: Namespace}, ${denyAll}`, param('namespace: a')],
+  'cluster-param': [`paramKind: {apiVersion: v1, kind: Namespace}, ${denyAll}`, paramRef('namespace: a')],
   annotation: ["auditAnnotations: [{key: a, valueExpression: 'string(object.a)'}]", ''],
   condition: [`matchConditions: [{name: a, expression: 'object.a == 1'}], ${denyAll}`, ''],
   newline: [`validations: [{expression: 'false', messageExpression: '"a\\n"'}]`, ''],
@@ -48,7 +48,7 @@ export const dynamicScenarios: readonly Scenario[] = [
   scripted(
     'policy-misconfigured',
     `
-    ${policyCases.map(([name, [spec]]) => `POST ${policies} quiet ${policy(name, spec)}`).join('\n    ')}
+    ${policyCases.map(([name, [spec]]) => `POST ${policiesPath} quiet ${policyYaml(name, spec)}`).join('\n    ')}
     ${policyCases.map(([name, [, spec]]) => `POST ${bindingsPath} quiet ${bindingYaml(name, spec)}`).join('\n    ')}
     settle
     settle
@@ -59,15 +59,15 @@ export const dynamicScenarios: readonly Scenario[] = [
     'policy-parameter-rights',
     `
     ${grantAllVerbs('$NS', 'validatingadmissionpolicies, validatingadmissionpolicybindings, services')}
-    POST ${policies} impersonate-user:$NS ${policy('a', withConfigMapParams)}
-    POST ${bindingsPath} impersonate-user:$NS ${bindingYaml('a', param())}
-    POST ${policies} quiet ${policy('a', withConfigMapParams)}
-    POST ${bindingsPath} impersonate-user:$NS ${bindingYaml('a', param())}
-    MERGE ${policies}/$NS-a quiet impersonate-user:$NS {spec: {failurePolicy: Ignore}}
-    MERGE ${policies}/$NS-a quiet {spec: {paramKind: {kind: Absent}}}
-    POST ${bindingsPath} impersonate-user:$NS ${bindingYaml('a', param())}
-    MERGE ${policies}/$NS-a quiet impersonate-user:$NS {spec: {paramKind: {kind: Service}}}
-    POST ${bindingsPath} quiet impersonate-user:$NS ${bindingYaml('a', param())}`,
+    POST ${policiesPath} impersonate-user:$NS ${policyYaml('a', withConfigMapParams)}
+    POST ${bindingsPath} impersonate-user:$NS ${bindingYaml('a', paramRef())}
+    POST ${policiesPath} quiet ${policyYaml('a', withConfigMapParams)}
+    POST ${bindingsPath} impersonate-user:$NS ${bindingYaml('a', paramRef())}
+    MERGE ${policiesPath}/$NS-a quiet impersonate-user:$NS {spec: {failurePolicy: Ignore}}
+    MERGE ${policiesPath}/$NS-a quiet {spec: {paramKind: {kind: Absent}}}
+    POST ${bindingsPath} impersonate-user:$NS ${bindingYaml('a', paramRef())}
+    MERGE ${policiesPath}/$NS-a quiet impersonate-user:$NS {spec: {paramKind: {kind: Service}}}
+    POST ${bindingsPath} quiet impersonate-user:$NS ${bindingYaml('a', paramRef())}`,
   ),
   // Each webhook responds with the JSON patch that it finds in the object's `patch` annotation.
   withWebhook(

@@ -1,6 +1,6 @@
 /* Fragments shared by the scenario scripts in this folder. ../api/script.ts describes the step notation. */
 
-export const rbac = '/apis/rbac.authorization.k8s.io/v1';
+export const rbacPath = '/apis/rbac.authorization.k8s.io/v1';
 export const csrsPath = '/apis/certificates.k8s.io/v1/certificatesigningrequests';
 export const mirrorAnnotation = 'annotations: {kubernetes.io/config.mirror: a}';
 export const pvcSpec = (size: string) =>
@@ -22,7 +22,7 @@ export const tryPod = (...parts: Parameters<typeof podYaml>) => `POST v1/pods?dr
 
 /** Returns steps that grant the user all verbs on the resources. */
 export const grantAllVerbs = (user: string, resources: string) =>
-  `POST ${rbac}/clusterroles quiet {metadata: {name: $NS}, rules: [{apiGroups: ['*'], verbs: ['*'], resources: [${resources}]}]}
-    POST ${rbac}/clusterrolebindings quiet {metadata: {name: $NS}, roleRef: {kind: ClusterRole, name: $NS}, subjects:
+  `POST ${rbacPath}/clusterroles quiet {metadata: {name: $NS}, rules: [{apiGroups: ['*'], verbs: ['*'], resources: [${resources}]}]}
+    POST ${rbacPath}/clusterrolebindings quiet {metadata: {name: $NS}, roleRef: {kind: ClusterRole, name: $NS}, subjects:
       [{kind: User, name: '${user}'}]}
     settle`;

@@ -5,7 +5,7 @@ import type { Scenario } from '../../contract.js';
 import { scripted } from '../api/script.js';
 import { grantAllVerbs, mirrorAnnotation, podYaml, pvcSpec, encodedCsr, csrsPath, tryPod } from './parts.js';
 
-const priorityClasses = '/apis/scheduling.k8s.io/v1/priorityclasses';
+const priorityClassesPath = '/apis/scheduling.k8s.io/v1/priorityclasses';
 const ingressClassesPath = '/apis/networking.k8s.io/v1/ingressclasses';
 const storageClasses = '/apis/storage.k8s.io/v1/storageclasses';
 const createDefaultIngressClass = (
@@ -38,21 +38,21 @@ export const pluginScenarios: readonly Scenario[] = [
     settle
     ${createDefaultIngressClass('b')}
     ${storageClass('b')}
-    POST ${priorityClasses} {metadata: {name: $NS-a}, value: 5, globalDefault: true, preemptionPolicy: Never}
+    POST ${priorityClassesPath} {metadata: {name: $NS-a}, value: 5, globalDefault: true, preemptionPolicy: Never}
     settle
     POST networking.k8s.io/v1/ingresses?dryRun=All {metadata: {name: a}, spec: {${backend}}}
     POST networking.k8s.io/v1/ingresses?dryRun=All {metadata: {name: a, annotations: {kubernetes.io/ingress.class: c}}, spec: {${backend}}}
     POST v1/persistentvolumeclaims?dryRun=All {metadata: {name: a}, spec: {${pvcSpec('1')}}}
     POST v1/persistentvolumeclaims?dryRun=All {metadata: {name: a}, spec: {storageClassName: '', ${pvcSpec('1')}}}
-    POST ${priorityClasses} {metadata: {name: $NS-b}, value: 5, globalDefault: true}
-    POST ${priorityClasses} {metadata: {name: $NS-a}, value: 5, globalDefault: true}
+    POST ${priorityClassesPath} {metadata: {name: $NS-b}, value: 5, globalDefault: true}
+    POST ${priorityClassesPath} {metadata: {name: $NS-a}, value: 5, globalDefault: true}
     ${tryPod()}
-    DELETE ${priorityClasses}/$NS-a
-    DELETE ${priorityClasses}/system-cluster-critical
-    DELETE ${priorityClasses}/system-node-critical?dryRun=All
-    POST ${priorityClasses} {metadata: {name: system-a}, value: 5}
-    MERGE ${priorityClasses}/system-node-critical?dryRun=All quiet {globalDefault: true}
-    DELETE ${priorityClasses}?dryRun=All&fieldSelector=metadata.name=system-node-critical quiet
+    DELETE ${priorityClassesPath}/$NS-a
+    DELETE ${priorityClassesPath}/system-cluster-critical
+    DELETE ${priorityClassesPath}/system-node-critical?dryRun=All
+    POST ${priorityClassesPath} {metadata: {name: system-a}, value: 5}
+    MERGE ${priorityClassesPath}/system-node-critical?dryRun=All quiet {globalDefault: true}
+    DELETE ${priorityClassesPath}?dryRun=All&fieldSelector=metadata.name=system-node-critical quiet
     DELETE /api/v1/namespaces/kube-public?dryRun=All`,
     ),
   ),

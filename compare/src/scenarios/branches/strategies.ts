@@ -3,17 +3,17 @@
 
 import type { Scenario } from '../../contract.js';
 import { scripted } from '../api/script.js';
-import { mirrorAnnotation, podYaml, rbac, tryPod } from './parts.js';
+import { mirrorAnnotation, podYaml, rbacPath, tryPod } from './parts.js';
 
 const flowControlPath = '/apis/flowcontrol.apiserver.k8s.io/v1';
-const reviews = '/apis/authorization.k8s.io/v1/subjectaccessreviews';
+const reviewsPath = '/apis/authorization.k8s.io/v1/subjectaccessreviews';
 const evictionYaml = (options: string) =>
   `{deleteOptions: {${options}}, apiVersion: policy/v1, kind: Eviction, metadata: {name: a}}`;
 const cpuResources = 'resources: {requests: {cpu: 1}, limits: {cpu: 2}}';
-const resize = (name: string, resources = 'limits: {cpu: 3}') =>
+const dryRunResize = (name: string, resources = 'limits: {cpu: 3}') =>
   `STRATEGIC v1/pods/${name}/resize?dryRun=All quiet {spec: {containers: [{name: c, resources: {${resources}}}]}}`;
 const postAccessReview = (selector: string) =>
-  `POST ${reviews} {spec: {resourceAttributes: {${selector}}, user: a}}`;
+  `POST ${reviewsPath} {spec: {resourceAttributes: {${selector}}, user: a}}`;
 const dryRunService = (spec: string) =>
   `POST v1/services?dryRun=All quiet {spec: {${spec}, ports: [{port: 1}]}, metadata: {name: b}}`;
 
@@ -100,11 +100,11 @@ export const strategyScenarios: readonly Scenario[] = [
     POST v1/pods quiet ${podYaml('resources: {limits: {cpu: 4}}', cpuResources, 'name: shared')}
     POST v1/pods quiet ${podYaml('schedulingGates: [{name: a}]', '', 'name: gated')}
     settle
-    ${resize('static')}
-    ${resize('windows')}
-    ${resize('shared')}
-    ${resize('a', 'requests: null, limits: null')}
-    ${resize('a', 'limits: {ephemeral-storage: 1}')}
+    ${dryRunResize('static')}
+    ${dryRunResize('windows')}
+    ${dryRunResize('shared')}
+    ${dryRunResize('a', 'requests: null, limits: null')}
+    ${dryRunResize('a', 'limits: {ephemeral-storage: 1}')}
     STRATEGIC v1/pods/a/resize {spec: {containers: [{name: d, image: i}]}}
     STRATEGIC v1/pods/a/resize?dryRun=All quiet {spec: {containers: [{name: c, resizePolicy: [{resourceName: cpu, restartPolicy:
       RestartContainer}]}]}}
@@ -182,13 +182,13 @@ export const strategyScenarios: readonly Scenario[] = [
     ${postAccessReview('fieldSelector: {rawSelector: a}')}
     ${postAccessReview("labelSelector: {rawSelector: '='}")}
     ${postAccessReview('labelSelector: {requirements: [{key: a, operator: Other}]}')}
-    POST ${reviews} {spec: {user: a, resourceAttributes: {}, nonResourceAttributes: {path: /a}}}
+    POST ${reviewsPath} {spec: {user: a, resourceAttributes: {}, nonResourceAttributes: {path: /a}}}
     POST authorization.k8s.io/v1/localsubjectaccessreviews {spec: {user: a, nonResourceAttributes: {path: /a}}}
     POST authorization.k8s.io/v1/localsubjectaccessreviews {spec: {user: a, resourceAttributes: {namespace: $NS}}}
     POST /apis/authentication.k8s.io/v1/tokenreviews {metadata: {name: a}, spec: {token: a}}
     POST v1/serviceaccounts/default/token {metadata: {uid: a}, spec: {}}
     POST v1/serviceaccounts/absent/token {spec: {expirationSeconds: 1}}
-    POST ${rbac}/namespaces/$NS/rolebindings quiet {metadata: {name: a}, roleRef: {kind: Role, name: absent}, subjects: [{kind: User,
+    POST ${rbacPath}/namespaces/$NS/rolebindings quiet {metadata: {name: a}, roleRef: {kind: Role, name: absent}, subjects: [{kind: User,
       name: a}]}
     settle
     ${postAccessReview('namespace: $NS, verb: get, resource: pods')}`,

@@ -14,8 +14,8 @@ function pick(random: Random, choices: string): string {
   return texts[random.int(texts.length)] ?? '';
 }
 
-const pickWeighted = (random: Random, usual: string, rare: string) =>
-  pick(random, random.int(10) === 0 ? rare : usual);
+const pickWeighted = (random: Random, usual: string, rareChoices: string) =>
+  pick(random, random.int(10) === 0 ? rareChoices : usual);
 const repeat = (length: number, make: () => string) => Array.from({ length }, make);
 
 function pickDecimal(random: Random): string {
@@ -32,7 +32,7 @@ function pickDecimal(random: Random): string {
 
 const sign = (random: Random) => pickWeighted(random, '', '-|+|-|+|--| ');
 
-function quantity(random: Random): string {
+function pickQuantity(random: Random): string {
   const suffix = pickWeighted(
     random,
     '|n|u|m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi|Ei|e3|E2|e-2|e+10|e-12',
@@ -50,9 +50,9 @@ function pickDuration(random: Random): string {
 function schedule(random: Random): string {
   const pickValue = () =>
     pickWeighted(random, '1|2|3|5|6', '0|7|13|24|32|60|jan|DEC|sun|Fri|L|+1|01||*|1#2|99999999999999999999');
-  const range = () =>
+  const pickRange = () =>
     pickWeighted(random, `*|*|?|${pickValue()}|1-${pickValue()}`, `${pickValue()}-${pickValue()}|*-2|1-2-3|`);
-  const pickPart = () => range() + pickWeighted(random, '|||/2', '/0|/|/-1|/+2|/100|/jan|/1/2');
+  const pickPart = () => pickRange() + pickWeighted(random, '|||/2', '/0|/|/-1|/+2|/100|/jan|/1/2');
   const pickField = () => pickWeighted(random, `*|${pickPart()}`, `${pickPart()},${pickPart()}|,`);
   const fields = repeat(Number(pickWeighted(random, '5', '0|4|6')), pickField).join(
     pickWeighted(random, ' ', '  |\t|\u00a0|\ufeff'),
@@ -90,7 +90,7 @@ function capacityRequest(text: string, namespace: string): Request {
 
 const errorMessageOrCode = ({ code, body }: ApiResult) => (code >= 400 && isObject(body) ? body.message : code);
 
-function generateScenario(name: string, generate: (random: Random) => string, requestOf: typeof cronJobRequest): Scenario {
+function generateScenario(name: string, generate: (random: Random) => string, buildRequest: typeof cronJobRequest): Scenario {
   const { random } = createSimulation({ seed: 1 });
   const texts = [...new Set(repeat(inputCount, () => generate(random)))];
   return {
@@ -102,14 +102,14 @@ function generateScenario(name: string, generate: (random: Random) => string, re
         await session.request({
           label: JSON.stringify(text),
           method: 'POST',
-          ...requestOf(text, session.namespace),
+          ...buildRequest(text, session.namespace),
         });
     },
   };
 }
 
 export const valueScenarios: readonly Scenario[] = [
-  generateScenario('generated-quantities', quantity, capacityRequest),
+  generateScenario('generated-quantities', pickQuantity, capacityRequest),
   generateScenario('generated-durations', (random) => `@every ${pickDuration(random)}`, cronJobRequest),
   generateScenario('generated-schedules', schedule, cronJobRequest),
 ];

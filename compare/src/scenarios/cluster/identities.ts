@@ -24,9 +24,9 @@ iq62OxbTGz1HMilghw==
 -----END CERTIFICATE REQUEST-----
 `;
 
-const role = (metadata: { name: string; labels?: object }, fields: object) =>
+const makeClusterRole = (metadata: { name: string; labels?: object }, fields: object) =>
   makeManifest('rbac.authorization.k8s.io/v1', 'ClusterRole', metadata, fields);
-const readRules = (...resources: string[]) => ({
+const readOnlyRules = (...resources: string[]) => ({
   rules: resources.map((resource) => ({ apiGroups: [''], resources: [resource], verbs: ['get'] })),
 });
 
@@ -46,7 +46,7 @@ export const identityScenarios: readonly Scenario[] = [
         ...['robot', 'listed'].map((name) => makeManifest('v1', 'ServiceAccount', name, { secrets: [{ name }] })),
         ...['robot', 'listed', 'nobody'].map(tokenSecret),
       );
-      await session.snapshot('filled', { random: ['Secret.data'] });
+      await session.snapshot('filled', { nondeterministic: ['Secret.data'] });
       session.record('keys', Object.keys((await session.get<Secret>('secrets/robot'))?.data ?? {}).sort());
       await session.delete('serviceaccounts/robot');
       await session.delete('secrets/listed');
@@ -59,14 +59,14 @@ export const identityScenarios: readonly Scenario[] = [
     async run(session) {
       const name = session.namespace;
       const makeSourceRole = (suffix: string, label: string, ...resources: string[]) =>
-        role({ name: `${name}-${suffix}`, labels: { [name]: label } }, readRules(...resources));
+        makeClusterRole({ name: `${name}-${suffix}`, labels: { [name]: label } }, readOnlyRules(...resources));
       await session.create(
         makeSourceRole('a', 'second', 'secrets', 'pods'),
         makeSourceRole('b', 'first', 'pods', 'services'),
-        role(
+        makeClusterRole(
           { name },
           {
-            ...readRules('nodes'),
+            ...readOnlyRules('nodes'),
             aggregationRule: { clusterRoleSelectors: [withLabel(name, 'first'), withLabel(name, 'second')] },
           },
         ),

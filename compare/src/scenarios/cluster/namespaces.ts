@@ -5,10 +5,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Namespace, ResourceQuota } from '@kubelab/api';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { Scenario, Session } from '../../contract.js';
-import { makeManifest, makePod, requesting, makeService, storageFactories } from './objects.js';
-import { prepare, remove, schedule, untilGone, untilPhase, untilRunning } from './steps.js';
+import { makeManifest, makePod, withRequests, makeService, storageFactories } from './objects.js';
+import { createAndSettle, deleteAndWait, schedule, untilGone, untilPhase, untilRunning } from './steps.js';
 
-const quota = (name: string, hard: object, spec: object = {}) =>
+const makeQuota = (name: string, hard: object, spec: object = {}) =>
   makeManifest('v1', 'ResourceQuota', name, { spec: { hard, ...spec } });
 const withFinalizer = { name: 'held', finalizers: ['example.com/hold'] };
 
@@ -99,9 +99,9 @@ export const namespaceScenarios: readonly Scenario[] = [
     name: 'quota-compute',
     covers: ['resourcequota'],
     async run(session) {
-      await schedule(session, makePod('before', requesting({ cpu: '300m', memory: '100Mi' })));
+      await schedule(session, makePod('before', withRequests({ cpu: '300m', memory: '100Mi' })));
       await session.create(
-        quota('compute', {
+        makeQuota('compute', {
           pods: 3,
           'count/pods': 5,
           'requests.cpu': 1,
@@ -110,11 +110,11 @@ export const namespaceScenarios: readonly Scenario[] = [
         }),
       );
       await session.snapshot('counted');
-      await session.create(makePod('unspecified'), makePod('large', requesting({ cpu: 1, memory: '1Gi' })));
+      await session.create(makePod('unspecified'), makePod('large', withRequests({ cpu: 1, memory: '1Gi' })));
       await schedule(session, makePod('whole', { resources: { requests: { cpu: '500m', memory: '1M' } } }));
       await session.snapshot('admitted');
       await session.kubelet.setPod('before', 'succeeded');
-      await remove(session, 'pods/whole');
+      await deleteAndWait(session, 'pods/whole');
       await session.snapshot('released');
       await session.kubectl('get quota');
       await session.patch('resourcequotas/compute', { spec: { hard: { pods: 0, memory: null } } });
@@ -127,10 +127,10 @@ export const namespaceScenarios: readonly Scenario[] = [
     covers: ['resourcequota'],
     async run(session) {
       const { makePvc } = storageFactories(session.namespace);
-      const ignoreEventCounts = { random: ['Event.count'] };
-      await prepare(
+      const ignoreEventCounts = { nondeterministic: ['Event.count'] };
+      await createAndSettle(
         session,
-        quota('objects', {
+        makeQuota('objects', {
           configmaps: 2,
           services: 2,
           'services.nodeports': 1,
@@ -140,7 +140,7 @@ export const namespaceScenarios: readonly Scenario[] = [
           'count/unknowns.example.com': 1,
           'example.com/thing': 1,
         }),
-        quota('empty', {}),
+        makeQuota('empty', {}),
       );
       for (const name of ['a', 'b'])
         await session.create(
@@ -166,20 +166,20 @@ export const namespaceScenarios: readonly Scenario[] = [
       await schedule(
         session,
         makePod('plain'),
-        makePod('timed', { activeDeadlineSeconds: 600, ...requesting({ cpu: '1m' }) }),
+        makePod('timed', { activeDeadlineSeconds: 600, ...withRequests({ cpu: '1m' }) }),
       );
-      await prepare(session, makePvc('gold', { volumeAttributesClassName: 'gold' }), makePvc('plain'));
-      await prepare(
+      await createAndSettle(session, makePvc('gold', { volumeAttributesClassName: 'gold' }), makePvc('plain'));
+      await createAndSettle(
         session,
         ...['BestEffort', 'NotBestEffort', 'Terminating', 'NotTerminating', 'CrossNamespacePodAffinity'].map(
-          (scope) => quota(scope.toLowerCase(), { pods: 2 }, { scopes: [scope] }),
+          (scope) => makeQuota(scope.toLowerCase(), { pods: 2 }, { scopes: [scope] }),
         ),
-        quota('classless', { pods: 2 }, scoped('PriorityClass', 'DoesNotExist')),
-        quota('gold', { persistentvolumeclaims: 1 }, scoped('VolumeAttributesClass', 'In', ['gold'])),
+        makeQuota('classless', { pods: 2 }, scoped('PriorityClass', 'DoesNotExist')),
+        makeQuota('gold', { persistentvolumeclaims: 1 }, scoped('VolumeAttributesClass', 'In', ['gold'])),
       );
       await session.create(makePod('third'), makePvc('second', { volumeAttributesClassName: 'gold' }));
       await session.patch('pods/plain', { spec: { activeDeadlineSeconds: 600 } });
-      await session.snapshot('counted', { random: ['Event.count'] });
+      await session.snapshot('counted', { nondeterministic: ['Event.count'] });
     },
   },
   {
@@ -192,7 +192,7 @@ export const namespaceScenarios: readonly Scenario[] = [
       const versions = [
         { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } },
       ];
-      await prepare(
+      await createAndSettle(
         session,
         makeManifest('apiextensions.k8s.io/v1', 'CustomResourceDefinition', `bolts.${group}`, {
           spec: { group, versions, scope: 'Namespaced', names: { kind: 'Bolt', plural: 'bolts' } },
@@ -210,7 +210,7 @@ export const namespaceScenarios: readonly Scenario[] = [
             (await session.get<ResourceQuota>('resourcequotas/bolts'))?.status?.used?.[quotaKey] === count,
           60_000,
         );
-      await session.create(makeBolt('a'), quota('bolts', { [quotaKey]: 1 }));
+      await session.create(makeBolt('a'), makeQuota('bolts', { [quotaKey]: 1 }));
       await waitForUsage('1');
       await session.create(makeBolt('b'));
       await session.delete(`bolts.${group}/a`);
@@ -226,8 +226,8 @@ export const namespaceScenarios: readonly Scenario[] = [
           spec: { devices: { requests: [{ name, ...request }] } },
         });
       const gpuRequest = (count: number) => ({ deviceClassName: 'gpu', count });
-      await prepare(session, claim('exact', { exactly: gpuRequest(2) }));
-      await prepare(session, quota('devices', { 'gpu.deviceclass.resource.k8s.io/devices': 6 }));
+      await createAndSettle(session, claim('exact', { exactly: gpuRequest(2) }));
+      await createAndSettle(session, makeQuota('devices', { 'gpu.deviceclass.resource.k8s.io/devices': 6 }));
       await session.create(
         claim('either', {
           firstAvailable: [
@@ -244,9 +244,9 @@ export const namespaceScenarios: readonly Scenario[] = [
     name: 'quota-endpoints',
     covers: ['resourcequota', 'endpoints', 'endpointslice'],
     async run(session) {
-      await prepare(
+      await createAndSettle(
         session,
-        quota('none', { 'count/endpoints': 0, 'count/endpointslices.discovery.k8s.io': 0 }),
+        makeQuota('none', { 'count/endpoints': 0, 'count/endpointslices.discovery.k8s.io': 0 }),
       );
       await session.create(makeService('web'));
       await session.snapshot('refused');

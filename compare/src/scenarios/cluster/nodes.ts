@@ -3,8 +3,8 @@
 
 import type { Node } from '@kubelab/api';
 import type { Scenario, Session } from '../../contract.js';
-import { appMetadata, makeManifest, makePod, requesting, makeService } from './objects.js';
-import { prepare, schedule, untilEvent, untilGone, untilPhase } from './steps.js';
+import { appMetadata, makeManifest, makePod, withRequests, makeService } from './objects.js';
+import { createAndSettle, schedule, untilEvent, untilGone, untilPhase } from './steps.js';
 
 const tolerant = { tolerations: [{ operator: 'Exists' }] };
 
@@ -117,7 +117,7 @@ export const nodeScenarios: readonly Scenario[] = [
         90_000,
       );
       // In Kubernetes, two independent control loops add the taints, so the order of the taints varies.
-      await session.snapshot('unreachable', { random: ['Node.spec.taints'] });
+      await session.snapshot('unreachable', { nondeterministic: ['Node.spec.taints'] });
       const taints = (await session.get<Node>('nodes/a'))?.spec?.taints ?? [];
       session.record('taints', Object.fromEntries(taints.map((taint) => [taint.effect, taint])));
       await session.kubectl('get nodes,pods');
@@ -179,7 +179,7 @@ export const nodeScenarios: readonly Scenario[] = [
     covers: ['node-lifecycle', 'ttl'],
     exclusive: true,
     async run(session) {
-      await prepare(session, makeManifest('v1', 'Node', 'a'));
+      await createAndSettle(session, makeManifest('v1', 'Node', 'a'));
       await schedule(session, makePod('web'));
       await session.snapshot('registered');
       await session.kubectl('get nodes');
@@ -191,7 +191,7 @@ export const nodeScenarios: readonly Scenario[] = [
     exclusive: true,
     async run(session) {
       await session.kubelet.addNode('a');
-      await schedule(session, makePod('web', requesting({ cpu: '100m' })));
+      await schedule(session, makePod('web', withRequests({ cpu: '100m' })));
       await session.kubectl('drain a');
       await session.kubectl('drain a --force');
       await session.snapshot('drained');

@@ -20,7 +20,7 @@ export const appMetadata = (name: string, app = 'web') => ({ name, labels: { app
 /** Returns a partial pod spec with a single container. */
 export const withContainer = (fields: object) => ({ containers: [{ name: 'main', image: 'web', ...fields }] });
 
-export const requesting = (requests: object) => withContainer({ resources: { requests } });
+export const withRequests = (requests: object) => withContainer({ resources: { requests } });
 
 export const makePod = (nameOrMetadata: NameOrMetadata, spec: object = {}) =>
   makeManifest('v1', 'Pod', nameOrMetadata, { spec: { ...withContainer({}), ...spec } });

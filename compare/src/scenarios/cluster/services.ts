@@ -3,7 +3,7 @@
 
 import type { Scenario } from '../../contract.js';
 import { appMetadata, withContainer, inZone, makeManifest, makePod, makeService } from './objects.js';
-import { prepare, remove, schedule, untilEvent, untilGone } from './steps.js';
+import { createAndSettle, deleteAndWait, schedule, untilEvent, untilGone } from './steps.js';
 
 const podWithPorts = (name: string, ports: Readonly<Record<string, number>>, image = 'web') =>
   makePod(
@@ -19,7 +19,7 @@ const unready = withContainer({ image: 'unready' });
  * last-change-trigger-time annotation. The affected fields are not compared.
  */
 const ignoreTriggerTimes = {
-  random: [
+  nondeterministic: [
     'EndpointSlice.metadata.generation',
     'EndpointSlice.metadata.annotations',
     'EndpointSlice.metadata.managedFields.fieldsV1.f:metadata.f:annotations',
@@ -69,7 +69,7 @@ export const serviceScenarios: readonly Scenario[] = [
       );
       await session.snapshot('resolved', ignoreTriggerTimes);
       await session.patch('services/mistyped', { spec: { ports: [{ port: 80, targetPort: 80 }] } });
-      await session.snapshot('corrected', { random: ['EndpointSlice.metadata.generation'] });
+      await session.snapshot('corrected', { nondeterministic: ['EndpointSlice.metadata.generation'] });
     },
   },
   {
@@ -98,7 +98,7 @@ export const serviceScenarios: readonly Scenario[] = [
     covers: ['endpoints', 'endpointslice', 'endpointslicemirroring'],
     async run(session) {
       await schedule(session, makePod(appMetadata('a')), makePod(appMetadata('b', 'db')));
-      await prepare(session, makeService('web'), makeService('alias'));
+      await createAndSettle(session, makeService('web'), makeService('alias'));
       await session.patch('services/web', { metadata: { labels: { team: 'red' } } });
       await session.snapshot('labelled');
       await session.patch('services/web', { spec: { selector: { app: 'db' } } });
@@ -117,7 +117,7 @@ export const serviceScenarios: readonly Scenario[] = [
     name: 'service-external-name',
     divergence: '`internalTrafficPolicy` of an ExternalName Service',
     async run(session) {
-      await prepare(session, makeService('alias'));
+      await createAndSettle(session, makeService('alias'));
       await session.patch('services/alias', { spec: { type: 'ExternalName', externalName: 'example.com' } });
       await session.snapshot('as a watch shows it');
     },
@@ -126,7 +126,7 @@ export const serviceScenarios: readonly Scenario[] = [
     name: 'endpoints-orphaned',
     covers: ['endpointslice', 'garbage-collector'],
     async run(session) {
-      await prepare(session, makeService('web'));
+      await createAndSettle(session, makeService('web'));
       await session.delete('services/web', { propagationPolicy: 'Orphan' });
       await session.snapshot('orphaned');
       await session.create(makeService('web'));
@@ -138,7 +138,7 @@ export const serviceScenarios: readonly Scenario[] = [
     covers: ['endpoints', 'endpointslice'],
     async run(session) {
       await schedule(session, makePod(appMetadata('a')));
-      await prepare(session, makeService('web'));
+      await createAndSettle(session, makeService('web'));
       await session.delete('endpoints/web');
       await session.kubectl('delete endpointslices --all --wait=false');
       await session.until('a new slice', async () => (await session.list('endpointslices')).length);
@@ -201,7 +201,7 @@ export const serviceScenarios: readonly Scenario[] = [
     async run(session) {
       for (const name of ['a', 'b']) await session.kubelet.addNode(name, inZone(name));
       await schedule(session, makePod(appMetadata('a'), { nodeName: 'a' }));
-      const ignoreEventCounts = { random: ['Event.count'] };
+      const ignoreEventCounts = { nondeterministic: ['Event.count'] };
       await session.create(
         makeService({ name: 'web', annotations: { 'service.kubernetes.io/topology-mode': 'Auto' } }),
       );
@@ -210,7 +210,7 @@ export const serviceScenarios: readonly Scenario[] = [
       await session.snapshot('hints', ignoreEventCounts);
       await schedule(session, makePod(appMetadata('c'), { nodeName: 'b' }));
       await session.snapshot('uneven', ignoreEventCounts);
-      await remove(session, 'pods/c');
+      await deleteAndWait(session, 'pods/c');
       await session.kubectl('annotate service web service.kubernetes.io/topology-mode-');
       await session.snapshot('disabled', ignoreEventCounts);
     },
@@ -244,7 +244,7 @@ export const serviceScenarios: readonly Scenario[] = [
     name: 'endpoints-without-node',
     covers: ['endpointslice'],
     async run(session) {
-      await prepare(session, makeService('web'));
+      await createAndSettle(session, makeService('web'));
       await session.create(makePod(appMetadata('a'), { nodeName: 'nowhere' }));
       await session.kubelet.setPod('a', 'ready');
       await untilEvent(session, 'FailedToUpdateEndpointSlices');
@@ -261,7 +261,7 @@ export const serviceScenarios: readonly Scenario[] = [
     slow: true,
     async run(session) {
       const target = `servicecidrs/${session.namespace}`;
-      await prepare(
+      await createAndSettle(
         session,
         makeManifest('networking.k8s.io/v1', 'ServiceCIDR', session.namespace, {
           spec: { cidrs: ['10.97.0.0/24'] },

@@ -17,7 +17,7 @@ export async function schedule(session: Session, ...pods: { metadata: { name: st
 }
 
 /** Creates objects, and waits until the controllers have stopped reacting. */
-export async function prepare(session: Session, ...objects: object[]): Promise<void> {
+export async function createAndSettle(session: Session, ...objects: object[]): Promise<void> {
   await session.create(...objects);
   await session.settle();
 }
@@ -41,7 +41,7 @@ export function untilEvent(session: Session, reason: string): Promise<void> {
   );
 }
 
-export async function remove(session: Session, target: string): Promise<void> {
+export async function deleteAndWait(session: Session, target: string): Promise<void> {
   await session.delete(target);
   await untilGone(session, target);
 }

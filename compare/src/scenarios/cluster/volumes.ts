@@ -12,12 +12,12 @@ import {
   storageRequest,
   withLabel,
 } from './objects.js';
-import { createBoundPvcs, prepare, remove, schedule, untilEvent, untilGone, untilPhase } from './steps.js';
+import { createBoundPvcs, createAndSettle, deleteAndWait, schedule, untilEvent, untilGone, untilPhase } from './steps.js';
 
 /**
  * Event counts vary between runs, because the PV controller repeats its Events at each resync (every 15 s).
  */
-const ignoreEventCounts = { random: ['Event.count'] };
+const ignoreEventCounts = { nondeterministic: ['Event.count'] };
 const dataClaim = 'persistentvolumeclaims/data';
 
 export const volumeScenarios: readonly Scenario[] = [
@@ -27,7 +27,7 @@ export const volumeScenarios: readonly Scenario[] = [
     async run(session) {
       const { makePvc, volume } = storageFactories(session.namespace);
       const withSize = (storage: string) => ({ capacity: { storage } });
-      await prepare(
+      await createAndSettle(
         session,
         volume('tiny', withSize('1Mi')),
         volume('small', withSize('2Gi')),
@@ -54,7 +54,7 @@ export const volumeScenarios: readonly Scenario[] = [
     async run(session) {
       const { namespace } = session;
       const { makePvc, volume } = storageFactories(namespace);
-      await prepare(
+      await createAndSettle(
         session,
         volume('free'),
         volume('wanted'),
@@ -92,7 +92,7 @@ export const volumeScenarios: readonly Scenario[] = [
         volume('host', { ...deletePolicy, csi: undefined, hostPath: { path: '/nonexistent/data' } }),
         volume('recycled', { persistentVolumeReclaimPolicy: 'Recycle' }),
       ];
-      await prepare(session, ...volumes);
+      await createAndSettle(session, ...volumes);
       await createBoundPvcs(session, ...volumes.map(({ metadata: { name } }) => makePvc(name, { volumeName: name })));
       await session.kubectl('delete pvc --all');
       await session.snapshot('released', ignoreEventCounts);
@@ -106,7 +106,7 @@ export const volumeScenarios: readonly Scenario[] = [
     async run(session) {
       const { makePvc, volume } = storageFactories(session.namespace);
       const dataVolume = `persistentvolumes/${session.namespace}-data`;
-      await prepare(session, volume('data', { csi: undefined, nfs: { server: 'nfs', path: '/' } }));
+      await createAndSettle(session, volume('data', { csi: undefined, nfs: { server: 'nfs', path: '/' } }));
       await createBoundPvcs(session, makePvc('data'));
       await schedule(session, makePod('web', withPvcVolumes('data')));
       await session.patch(dataClaim, { metadata: { finalizers: null } });
@@ -128,7 +128,7 @@ export const volumeScenarios: readonly Scenario[] = [
     async run(session) {
       const { makePvc, volume } = storageFactories(session.namespace);
       const dataVolume = `persistentvolumes/${session.namespace}-data`;
-      await prepare(session, volume('data'));
+      await createAndSettle(session, volume('data'));
       await createBoundPvcs(session, makePvc('data'));
       const annotations = { 'pv.kubernetes.io/bind-completed': 'yes' };
       await session.create(
@@ -154,11 +154,11 @@ export const volumeScenarios: readonly Scenario[] = [
       };
       for (const [name, fields] of Object.entries(storageClassFields)) {
         const { makePvc, storageClass } = storageFactories(`${session.namespace}-${name}`);
-        await prepare(session, storageClass(fields));
+        await createAndSettle(session, storageClass(fields));
         await session.create(makePvc(name));
       }
       await session.snapshot('waiting', ignoreEventCounts);
-      await prepare(session, makePod('web', { ...withPvcVolumes('late'), schedulerName: 'other' }));
+      await createAndSettle(session, makePod('web', { ...withPvcVolumes('late'), schedulerName: 'other' }));
       await session.kubectl('label pvc late seen=again');
       await session.snapshot('a pod waits', ignoreEventCounts);
     },
@@ -168,7 +168,7 @@ export const volumeScenarios: readonly Scenario[] = [
     covers: ['persistentvolume-expander'],
     async run(session) {
       const { makePvc, volume, storageClass } = storageFactories(session.namespace);
-      await prepare(session, storageClass({ allowVolumeExpansion: true }), volume('data'));
+      await createAndSettle(session, storageClass({ allowVolumeExpansion: true }), volume('data'));
       await createBoundPvcs(session, makePvc('data'));
       await session.patch(dataClaim, { spec: storageRequest('2Gi') });
       await session.snapshot('requested');
@@ -185,7 +185,7 @@ export const volumeScenarios: readonly Scenario[] = [
       const { makePvc, volume, driver } = storageFactories(session.namespace);
       const attributesClass = { volumeAttributesClassName: session.namespace };
       const target = `volumeattributesclasses/${session.namespace}`;
-      await prepare(
+      await createAndSettle(
         session,
         makeManifest('storage.k8s.io/v1', 'VolumeAttributesClass', session.namespace, {
           driverName: driver,
@@ -197,8 +197,8 @@ export const volumeScenarios: readonly Scenario[] = [
       await createBoundPvcs(session, makePvc('data', attributesClass));
       await session.delete(target);
       await session.snapshot('in use');
-      await remove(session, dataClaim);
-      await remove(session, `persistentvolumes/${session.namespace}-tuned`);
+      await deleteAndWait(session, dataClaim);
+      await deleteAndWait(session, `persistentvolumes/${session.namespace}-tuned`);
       await untilGone(session, target);
     },
   },
@@ -219,7 +219,7 @@ export const volumeScenarios: readonly Scenario[] = [
         schedulerName: 'other',
         volumes: [{ name: 'data', ephemeral: { volumeClaimTemplate } }],
       };
-      await prepare(session, makePvc('late-data'));
+      await createAndSettle(session, makePvc('late-data'));
       await session.create(makePod('web', spec), makePod('late', spec));
       await session.snapshot('one name is taken', ignoreEventCounts);
       await session.delete('persistentvolumeclaims/late-data');
@@ -236,7 +236,7 @@ export const volumeScenarios: readonly Scenario[] = [
       const { makePvc, volume } = storageFactories(session.namespace);
       const annotations = { 'volumes.kubernetes.io/controller-managed-attach-detach': 'true' };
       for (const name of ['a', 'b']) await session.kubelet.addNode(name, { metadata: { annotations } });
-      await prepare(session, volume('data'));
+      await createAndSettle(session, volume('data'));
       await createBoundPvcs(session, makePvc('data'));
       await schedule(session, makePod('first', { ...withPvcVolumes('data'), nodeName: 'a' }));
       const findAttachment = async (node: string) =>
@@ -249,7 +249,7 @@ export const volumeScenarios: readonly Scenario[] = [
       await schedule(session, makePod('second', { ...withPvcVolumes('data'), nodeName: 'b' }));
       await untilEvent(session, 'FailedAttachVolume');
       await session.snapshot('attached to one node');
-      await remove(session, 'pods/first');
+      await deleteAndWait(session, 'pods/first');
       await session.until('another attachment', () => findAttachment('b'));
       await session.snapshot('moved');
     },
@@ -261,7 +261,7 @@ export const volumeScenarios: readonly Scenario[] = [
     slow: true,
     async run(session) {
       const { makePvc, storageClass } = storageFactories(session.namespace);
-      await prepare(
+      await createAndSettle(
         session,
         makePvc('data', { storageClassName: undefined }),
         makePvc('classless', { storageClassName: '' }),
@@ -279,7 +279,7 @@ export const volumeScenarios: readonly Scenario[] = [
       const { makePvc, volume, storageClass } = storageFactories(session.namespace);
       const source = { csi: undefined, persistentVolumeReclaimPolicy: 'Delete' };
       const nodeAffinity = { required: { nodeSelectorTerms: [withLabel(hostLabel, 'node-0')] } };
-      await prepare(
+      await createAndSettle(
         session,
         storageClass({ allowVolumeExpansion: true, provisioner: 'kubernetes.io/no-provisioner' }),
         volume('data', { ...source, hostPath: { path: '/nonexistent/data' } }),

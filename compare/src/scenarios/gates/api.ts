@@ -72,11 +72,11 @@ const samples: readonly Sample[] = [
 const codeAndMessage = ({ code, body }: ApiResult) => [code, valueAt(body, 'message')];
 
 async function trustBundles(session: Session): Promise<void> {
-  const pathIn = (version: string) => `/apis/certificates.k8s.io/${version}/clustertrustbundles?dryRun=All`;
-  const { code } = await session.request({ path: pathIn('v1'), select: () => 'stable or beta' });
-  const path = pathIn(code === 200 ? 'v1' : 'v1beta1');
+  const bundlesPathFor = (version: string) => `/apis/certificates.k8s.io/${version}/clustertrustbundles?dryRun=All`;
+  const { code } = await session.request({ path: bundlesPathFor('v1'), select: () => 'stable or beta' });
+  const path = bundlesPathFor(code === 200 ? 'v1' : 'v1beta1');
   await session.until('the CA is published', () => session.get('configmaps/kube-root-ca.crt'));
-  const pem = String(valueAt(await session.get('configmaps/kube-root-ca.crt'), 'data', 'ca.crt'));
+  const caPem = String(valueAt(await session.get('configmaps/kube-root-ca.crt'), 'data', 'ca.crt'));
   const createBundle = (label: string, name: string, spec: object) =>
     session.request({
       label,
@@ -87,15 +87,15 @@ async function trustBundles(session: Session): Promise<void> {
     });
   const bundleContents = {
     empty: '',
-    twice: `${pem}\n${pem}`,
-    key: pem.replaceAll('CERTIFICATE', 'PRIVATE KEY'),
-    damaged: pem.replace('\nM', '\nA'),
-    commented: `# the root\n${pem}`,
+    twice: `${caPem}\n${caPem}`,
+    key: caPem.replaceAll('CERTIFICATE', 'PRIVATE KEY'),
+    damaged: caPem.replace('\nM', '\nA'),
+    commented: `# the root\n${caPem}`,
   };
   for (const [name, trustBundle] of Object.entries(bundleContents)) await createBundle(name, name, { trustBundle });
   for (const name of ['a', 'example.com:a:b', 'example.com:a:'])
     for (const signerName of ['', 'example.com/a', 'a'])
-      await createBundle(`${name} of '${signerName}'`, name, { signerName, trustBundle: pem });
+      await createBundle(`${name} of '${signerName}'`, name, { signerName, trustBundle: caPem });
 }
 
 export const gatedApiScenarios: readonly Scenario[] = [

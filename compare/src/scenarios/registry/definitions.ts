@@ -12,7 +12,7 @@ const dryRunCrd = (spec: string) => `POST ${crdsPath}?dryRun=All quiet {${crdPre
 const v1 = 'name: v1, served: true, storage: true';
 const mapList = 'type: array, x-kubernetes-list-type: map, x-kubernetes-list-map-keys';
 const setList = 'type: array, x-kubernetes-list-type: set, items';
-const rules = 'x-kubernetes-validations';
+const validationsKey = 'x-kubernetes-validations';
 const embeddedResource = `${freeFormSchema}, x-kubernetes-embedded-resource: true`;
 
 /** One test case per line, in inline YAML, as in the lists below. Most cases are invalid on purpose. */
@@ -56,14 +56,14 @@ const fieldSchemas = `
   type: object, additionalProperties: {type: integer, default: a}
   ${embeddedResource}, default: {kind: A}
   ${embeddedResource}, properties: {metadata: {${embeddedResource}}}
-  type: integer, default: 1, ${rules}: [{rule: self > 1}]
-  type: integer, ${rules}: [{rule: ' '}, {rule: 'true', message: ' '}, {rule: 'true', message: "a\\nb"}]
-  type: integer, ${rules}: [{rule: "1 ==\\n1", messageExpression: ' ', reason: A, fieldPath: .a}]
-  type: integer, ${rules}: [{rule: self}, {rule: self > a}, {rule: 'true', messageExpression: self}]
-  type: integer, ${rules}: [{rule: 'true', optionalOldSelf: true}, {rule: self == "a"}]
-  type: object, properties: {a: {type: string}}, ${rules}: [{rule: self.b == 1, message: m}]
-  type: array, items: {type: integer, ${rules}: [{rule: self == oldSelf}]}
-  type: array, items: {type: string}, ${rules}: [{rule: 'self.all(a, self.all(b, a.contains(b)))'}]`;
+  type: integer, default: 1, ${validationsKey}: [{rule: self > 1}]
+  type: integer, ${validationsKey}: [{rule: ' '}, {rule: 'true', message: ' '}, {rule: 'true', message: "a\\nb"}]
+  type: integer, ${validationsKey}: [{rule: "1 ==\\n1", messageExpression: ' ', reason: A, fieldPath: .a}]
+  type: integer, ${validationsKey}: [{rule: self}, {rule: self > a}, {rule: 'true', messageExpression: self}]
+  type: integer, ${validationsKey}: [{rule: 'true', optionalOldSelf: true}, {rule: self == "a"}]
+  type: object, properties: {a: {type: string}}, ${validationsKey}: [{rule: self.b == 1, message: m}]
+  type: array, items: {type: integer, ${validationsKey}: [{rule: self == oldSelf}]}
+  type: array, items: {type: string}, ${validationsKey}: [{rule: 'self.all(a, self.all(b, a.contains(b)))'}]`;
 
 const rootSchemas = `
   type: string
@@ -195,7 +195,7 @@ export const crdScenarios: readonly Scenario[] = [
         inner: {${embeddedResource}}, open: {type: object, additionalProperties: true},
         keyed: {${mapList}: [b, a], items: {type: object, required: [a, b], properties: {a: {type: integer}, b: {type: integer}}}},
         few: {type: object, maxProperties: 1, required: [c], additionalProperties: {type: integer},
-        ${rules}: [{rule: 'false', fieldPath: "['a.b']"}]}`,
+        ${validationsKey}: [{rule: 'false', fieldPath: "['a.b']"}]}`,
         'subresources: {scale: {specReplicasPath: .spec.size, statusReplicasPath: .status.size}}',
       ),
     )}

@@ -44,9 +44,9 @@ export function renameAddress({
   objects?: readonly object[];
   desiredAPIVersion?: string;
 }): object {
-  const renamed = JSON.stringify(objects.map((object) => ({ ...object, apiVersion }))).replace(
+  const convertedJson = JSON.stringify(objects.map((object) => ({ ...object, apiVersion }))).replace(
     /"(address|host)":/g,
     apiVersion.endsWith('v1') ? '"address":' : '"host":',
   );
-  return { result: { status: 'Success' }, convertedObjects: JSON.parse(renamed) };
+  return { result: { status: 'Success' }, convertedObjects: JSON.parse(convertedJson) };
 }

@@ -4,7 +4,7 @@
 import type { Scenario } from '../../contract.js';
 import { idleSpec, scripted } from '../api/script.js';
 import { header } from '../usage/parts.js';
-import { register, withWebhook } from '../usage/webhooks.js';
+import { registerWebhook, withWebhook } from '../usage/webhooks.js';
 import { joinSteps } from './parts.js';
 
 const ownerReference = '{apiVersion: a.io/v1, kind: A, name: a, uid: a}';
@@ -50,11 +50,11 @@ const nonCanonicalObjects = [
     'spec: {devices: {requests: [{name: a, exactly: {deviceClassName: a}}]}}',
   ],
 ];
-const applyAll = (query: string) =>
+const applyAll = (managerQuery: string) =>
   joinSteps([
     ...nonCanonicalObjects.map(
       ([apiVersion = '', kind = '', resource, fields], index) =>
-        `APPLY ${apiVersion}/${resource}/a${index}?fieldManager=${query} {${header(apiVersion, kind, `a${index}`)}, ${fields}}`,
+        `APPLY ${apiVersion}/${resource}/a${index}?fieldManager=${managerQuery} {${header(apiVersion, kind, `a${index}`)}, ${fields}}`,
     ),
     'settle',
   ]);
@@ -165,7 +165,7 @@ export const verbScenarios: readonly Scenario[] = [
     },
     `
     POST ${ingressesPath} {metadata: {name: a, ownerReferences: [${ownerReference}]}, ${ingressSpec}}
-    ${register('Mutating', 'operations: [CREATE, UPDATE], resources: [ingresses, ingresses/status]')}
+    ${registerWebhook('Mutating', 'operations: [CREATE, UPDATE], resources: [ingresses, ingresses/status]')}
     ${joinSteps(
       Object.keys(mutations).flatMap((name) => [
         `POST ${ingressesPath}?dryRun=All {metadata: {labels: {patch: ${name}}, name: b, ownerReferences: [${ownerReference}]}, ${ingressSpec}}`,
@@ -178,7 +178,7 @@ export const verbScenarios: readonly Scenario[] = [
     'verbs-reviewed-generation',
     ({ object }) => ({ allowed: true, warnings: [`generation ${object?.metadata.generation}`] }),
     `
-    ${register('Validating', 'operations: [CREATE, UPDATE], resources: [ingresses]')}
+    ${registerWebhook('Validating', 'operations: [CREATE, UPDATE], resources: [ingresses]')}
     POST ${ingressesPath} {metadata: {name: a}, ${ingressSpec}}
     MERGE ${ingressesPath}/a {spec: {ingressClassName: b}}
     MERGE ${ingressesPath}/a {}`,

@@ -83,14 +83,14 @@ function shouldChange(
  * a subject's absent fields are set only in the first object of each type.
  */
 export function generateChanges(subjects: readonly Subject[]): Change[][] {
-  const present = subjects.flatMap(allFields).filter(({ value }) => value !== undefined);
+  const presentFields = subjects.flatMap(allFields).filter(({ value }) => value !== undefined);
   const seenKeys = new Set<string>();
   return subjects.map((subject) => {
     const addedKeys = new Set<string>();
     const changes = allFields(subject).flatMap((node) => {
       if (!shouldChange(subject, node) || (node.value === undefined && addedKeys.has(node.key))) return [];
       if (node.value === undefined) addedKeys.add(node.key);
-      const valuesElsewhere = present.filter(({ key }) => key === node.key).map(({ value }) => value);
+      const valuesElsewhere = presentFields.filter(({ key }) => key === node.key).map(({ value }) => value);
       const isFirstOccurrence = !seenKeys.has(node.key);
       seenKeys.add(node.key);
       return generateFieldChanges(node, valuesElsewhere, isFirstOccurrence);
@@ -112,14 +112,14 @@ function generateFieldChanges(
   ];
   const alternativeValue =
     currentValue === undefined ? (valuesElsewhere[0] ?? pickOtherValue(type, currentValue)) : pickOtherValue(type, currentValue);
-  const plausible = [undefined, ...(enumValues.length > 1 ? enumValues.slice(0, 5) : [alternativeValue])];
+  const plausibleValues = [undefined, ...(enumValues.length > 1 ? enumValues.slice(0, 5) : [alternativeValue])];
   // An absent field gets odd values only if no other sample has that field.
   const oddValues =
     currentValue !== undefined || (isFirstOccurrence && valuesElsewhere.length === 0)
       ? edgeCaseValues(type, currentValue)
       : [];
   const allChanges = [
-    ...plausible.map((value): Change => ({ path, value, sort: 'plausible' })),
+    ...plausibleValues.map((value): Change => ({ path, value, sort: 'plausible' })),
     ...oddValues.map((value): Change => ({ path, value, sort: 'odd' })),
     ...(isFirstOccurrence ? undecodableValues(type) : []).map(
       (value): Change => ({ path, value, sort: 'undecodable' }),

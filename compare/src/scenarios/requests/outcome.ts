@@ -14,7 +14,7 @@ export interface OutcomeContext {
   /** The fields of the response to the unchanged sample. */
   readonly usual: ReadonlyMap<string, unknown>;
   /** Matches the field paths to record. Controllers change the other fields of stored objects at any time. */
-  readonly recorded: RegExp;
+  readonly recordedPaths: RegExp;
   /** Whether the order of the error's causes is ignored. */
   readonly unordered: boolean;
 }
@@ -25,7 +25,7 @@ export function summarizeResponse({ code, warnings, body }: ApiResult, context: 
   if (code >= 300) return { ...codeAndWarnings, ...summarizeError(body, context) };
   const fields = flattenFields(body, context.sent);
   const changedFields = [...new Set([...fields.keys(), ...context.usual.keys()])]
-    .filter((path) => context.recorded.test(path) && !deepEqual(fields.get(path), context.usual.get(path)))
+    .filter((path) => context.recordedPaths.test(path) && !deepEqual(fields.get(path), context.usual.get(path)))
     .sort()
     .map((path) => [path, fields.has(path) ? fields.get(path) : 'ABSENT']);
   return { ...codeAndWarnings, changed: Object.fromEntries(changedFields) };

@@ -8,7 +8,7 @@ import { flattenFields, summarizeResponse } from './outcome.js';
 /** A way to send a change as a dry run. */
 interface Verb {
   readonly name: string;
-  readonly recorded: RegExp;
+  readonly recordedPaths: RegExp;
   /** Whether the change is sent with this verb. */
   takes(change: Change): boolean;
   buildRequest(operations: readonly object[]): Request;
@@ -43,7 +43,7 @@ const isStatusChange = ({ path }: Change) => path[0] === 'status';
 function makeCreateVerb({ object }: Subject, path: string): Verb {
   return {
     name: 'create',
-    recorded: /./,
+    recordedPaths: /./,
     takes: (change) => !isStatusChange(change) || change.sort === 'undecodable',
     buildRequest: (operations) => ({
       method: 'POST',
@@ -61,7 +61,7 @@ function buildDryRunPatch(path: string, body: readonly object[]): Request {
 function update(path: string): Verb {
   return {
     name: 'update',
-    recorded: /^(?!\.status|\.metadata\.(finalizers|annotations))/,
+    recordedPaths: /^(?!\.status|\.metadata\.(finalizers|annotations))/,
     takes: (change) => !isStatusChange(change) && change.sort === 'plausible',
     buildRequest: (operations) => buildDryRunPatch(path, operations),
   };
@@ -70,7 +70,7 @@ function update(path: string): Verb {
 function statusUpdate({ object }: Subject, path: string): Verb {
   return {
     name: 'status',
-    recorded: /^\.status/,
+    recordedPaths: /^\.status/,
     takes: (change) => isStatusChange(change) && change.sort !== 'undecodable',
     buildRequest: (operations) =>
       buildDryRunPatch(`${path}/status`, [{ op: 'add', path: '/status', value: object.status }, ...operations]),
@@ -84,7 +84,7 @@ async function send(session: Session, subject: Subject, changes: readonly Change
   const context = {
     sent: objectJson,
     usual: new Map(),
-    recorded: verb.recorded,
+    recordedPaths: verb.recordedPaths,
     unordered: sample.unordered === true,
   };
   const baselineResponse = await session.request({

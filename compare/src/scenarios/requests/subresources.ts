@@ -2,8 +2,8 @@ import { inertPodFields } from '@kubelab/e2e/samples';
 import type { Scenario, Session } from '../../contract.js';
 import { summarizeResponse } from './outcome.js';
 
-/** Sends strategic merge patches as dry runs, and records the part of each result that `recorded` matches. */
-async function tryPatches(session: Session, target: string, recorded: RegExp, patches: readonly object[]) {
+/** Sends strategic merge patches as dry runs, and records the part of each result that `recordedPaths` matches. */
+async function tryPatches(session: Session, target: string, recordedPaths: RegExp, patches: readonly object[]) {
   for (const body of patches) {
     const sent = JSON.stringify(body);
     await session.request({
@@ -12,13 +12,13 @@ async function tryPatches(session: Session, target: string, recorded: RegExp, pa
       path: `/api/v1/namespaces/${session.namespace}/${target}?dryRun=All`,
       headers: { 'content-type': 'application/strategic-merge-patch+json' },
       body,
-      select: (response) => summarizeResponse(response, { sent, usual: new Map(), recorded, unordered: false }),
+      select: (response) => summarizeResponse(response, { sent, usual: new Map(), recordedPaths, unordered: false }),
     });
   }
 }
 
 const resources = '{requests: {cpu: 1, memory: 1Gi}, limits: {cpu: 2, memory: 1Gi}}';
-const resizes = [
+const resizePatches = [
   { limits: { cpu: 3 } },
   { limits: { cpu: '1m' } },
   { limits: null },
@@ -40,7 +40,7 @@ const ephemeralContainerVariants = [
  * Compares how Kubernetes and kubelab validate pod updates through the resize, ephemeralcontainers and status
  * subresources.
  */
-export const podChanges: Scenario = {
+export const podChangesScenario: Scenario = {
   name: 'fields-pod-changes',
   async run(session) {
     const podYaml = (name: string, spec: string) =>
@@ -58,10 +58,10 @@ export const podChanges: Scenario = {
         session,
         'pods/a/resize',
         /resources|generation/,
-        resizes.map((change) => ({ spec: { [listField]: [{ name, resources: change }] } })),
+        resizePatches.map((change) => ({ spec: { [listField]: [{ name, resources: change }] } })),
       );
     await tryPatches(session, 'pods/b/resize', /resources|image$/, [
-      { spec: { containers: [{ name: 'c', resources: resizes[0] }] } },
+      { spec: { containers: [{ name: 'c', resources: resizePatches[0] }] } },
       { spec: { containers: [{ name: 'c', image: 'j' }] } },
     ]);
     const ephemeralContainerPatch = (fields: object) => ({

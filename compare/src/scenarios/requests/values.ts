@@ -5,7 +5,7 @@ import { type FieldType, isIP, isObject, parseCidr } from '@kubelab/api';
 const longString = 'a'.repeat(300);
 const malformedString = 'Not valid!';
 const edgeCaseIps = ['010.1.1.1', '::ffff:10.1.1.1', 'FD00:0::1', '0.0.0.0', '224.0.0.1', 'fe80::1'];
-const ranges = ['10.1.1.1/8', '010.1.0.0/16', 'fd00::/64', '10.1.0.0/33'];
+const edgeCaseCidrs = ['10.1.1.1/8', '010.1.0.0/16', 'fd00::/64', '10.1.0.0/33'];
 
 /** Returns values of the right type that are likely to be refused, or to get a default or a warning. */
 export function edgeCaseValues(type: FieldType, currentValue: unknown): unknown[] {
@@ -30,7 +30,7 @@ export function edgeCaseValues(type: FieldType, currentValue: unknown): unknown[
 function edgeCaseStrings(currentValue: unknown): string[] {
   if (typeof currentValue !== 'string' || /^[A-Z]/.test(currentValue)) return ['', malformedString, '/../%'];
   if (isIP(currentValue) !== 0) return ['', malformedString, ...edgeCaseIps];
-  if (parseCidr(currentValue) !== undefined) return ['', malformedString, ...ranges];
+  if (parseCidr(currentValue) !== undefined) return ['', malformedString, ...edgeCaseCidrs];
   return ['', malformedString, '/../%', longString];
 }
 

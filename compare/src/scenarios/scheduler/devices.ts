@@ -3,7 +3,7 @@
 
 import type { Scenario } from '../../contract.js';
 import { hostLabel, inZone, makeManifest, makePod, withLabel, zoneLabel } from '../cluster/objects.js';
-import { prepare, remove, schedule, untilEvent, untilGone, untilRunning } from '../cluster/steps.js';
+import { createAndSettle, deleteAndWait, schedule, untilEvent, untilGone, untilRunning } from '../cluster/steps.js';
 
 const version = 'resource.k8s.io/v1';
 const driver = 'gpu.example.com';
@@ -21,7 +21,7 @@ const opaque = { driver, parameters: { sharing: 'none' } };
 const deviceClass = makeManifest(version, 'DeviceClass', 'gpu', {
   spec: { ...celSelector(`device.driver == "${driver}"`), config: [{ opaque }] },
 });
-const ignoreFailedScheduling = { random: ['Event:FailedScheduling'] };
+const ignoreFailedScheduling = { nondeterministic: ['Event:FailedScheduling'] };
 
 /** Returns a ResourceSlice of GPUs. Device N has N + 1 GiB of memory, and its `bus` attribute is N % 2. */
 function slice(name: string, count: number, nodeSelection: object = { nodeName: name }) {
@@ -59,7 +59,7 @@ export const deviceScenarios: readonly Scenario[] = [
     exclusive: true,
     async run(session) {
       for (const name of ['a', 'b']) await session.kubelet.addNode(name);
-      await prepare(session, deviceClass, slice('b', 1), makeClaim('shared'), makeClaim('next'));
+      await createAndSettle(session, deviceClass, slice('b', 1), makeClaim('shared'), makeClaim('next'));
       await schedule(
         session,
         podWithClaim('first', 'shared'),
@@ -69,11 +69,11 @@ export const deviceScenarios: readonly Scenario[] = [
         podWithClaim('next'),
       );
       await session.snapshot('shared', ignoreFailedScheduling);
-      for (const name of ['far', 'first', 'second', 'placed']) await remove(session, `pods/${name}`);
+      for (const name of ['far', 'first', 'second', 'placed']) await deleteAndWait(session, `pods/${name}`);
       await untilRunning(session, 'next');
       await session.delete('resourceclaims/next');
       await session.snapshot('handed over', ignoreFailedScheduling);
-      await remove(session, 'pods/next');
+      await deleteAndWait(session, 'pods/next');
       await untilGone(session, 'resourceclaims/next');
     },
   },
@@ -83,7 +83,7 @@ export const deviceScenarios: readonly Scenario[] = [
     exclusive: true,
     async run(session) {
       await session.kubelet.addNode('a', inZone('a'));
-      await prepare(
+      await createAndSettle(
         session,
         deviceClass,
         slice('rack', 1, { nodeSelector: { nodeSelectorTerms: [withLabel(zoneLabel, 'a')] } }),
@@ -141,7 +141,7 @@ export const deviceScenarios: readonly Scenario[] = [
       await session.patch(`namespaces/${session.namespace}`, {
         metadata: { labels: { 'resource.kubernetes.io/admin-access': 'true' } },
       });
-      await prepare(session, deviceClass, slice('network', 8, { allNodes: true }), ...claims);
+      await createAndSettle(session, deviceClass, slice('network', 8, { allNodes: true }), ...claims);
       await schedule(session, ...claims.map(({ metadata }) => podWithClaim(metadata.name)));
       await session.snapshot('decided', ignoreFailedScheduling);
     },
@@ -163,9 +163,9 @@ export const deviceTaintScenario: Scenario = {
     const disruptionPath = '.status.conditions[?(@.type=="DisruptionTarget")]';
     const columns = `A:.metadata.name,B:.spec.nodeName,C:${disruptionPath}.reason,D:${disruptionPath}.message`;
     await session.kubelet.addNode('a');
-    await prepare(session, deviceClass, slice('a', 2), makeClaim('plain'));
+    await createAndSettle(session, deviceClass, slice('a', 2), makeClaim('plain'));
     await taint('NoSchedule');
-    await prepare(session, makeClaim('tolerant', { requests: [deviceRequest('gpu', { tolerations })] }));
+    await createAndSettle(session, makeClaim('tolerant', { requests: [deviceRequest('gpu', { tolerations })] }));
     await schedule(session, podWithClaim('plain'), podWithClaim('tolerant'));
     await session.kubelet.holdTermination(true);
     for (const effect of ['NoSchedule', 'NoExecute']) {

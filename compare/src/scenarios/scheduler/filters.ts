@@ -8,12 +8,12 @@ import {
   inZone,
   makeManifest,
   makePod,
-  requesting,
+  withRequests,
   withCapacity,
   withLabel,
   zoneLabel,
 } from '../cluster/objects.js';
-import { prepare, remove, schedule, untilRunning } from '../cluster/steps.js';
+import { createAndSettle, deleteAndWait, schedule, untilRunning } from '../cluster/steps.js';
 
 const requiredNodeAffinity = (...nodeSelectorTerms: object[]) => ({
   affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } },
@@ -21,9 +21,9 @@ const requiredNodeAffinity = (...nodeSelectorTerms: object[]) => ({
 const nodeNameTerm = (...names: string[]) => ({
   matchFields: names.map((name) => ({ key: 'metadata.name', operator: 'In', values: [name] })),
 });
-const interPodRule = (relation: string, app: string, topologyKey = zoneLabel) => {
+const interPodRule = (affinityKind: string, app: string, topologyKey = zoneLabel) => {
   const term = { topologyKey, labelSelector: { matchLabels: { app } } };
-  return { affinity: { [relation]: { requiredDuringSchedulingIgnoredDuringExecution: [term] } } };
+  return { affinity: { [affinityKind]: { requiredDuringSchedulingIgnoredDuringExecution: [term] } } };
 };
 const topologySpread = (fields: object = {}) => ({
   topologySpreadConstraints: [
@@ -73,7 +73,7 @@ export const filterScenarios: readonly Scenario[] = [
       await session.snapshot('waits');
       await session.kubelet.addNode('a');
       await untilRunning(session, 'web');
-      await session.snapshot('runs', { random: ['Event:FailedScheduling'] });
+      await session.snapshot('runs', { nondeterministic: ['Event:FailedScheduling'] });
     },
   },
   {
@@ -88,7 +88,7 @@ export const filterScenarios: readonly Scenario[] = [
       await session.snapshot('cordoned');
       await session.kubectl('uncordon a');
       await untilRunning(session, 'web');
-      await session.snapshot('open', { random: ['Event:FailedScheduling'] });
+      await session.snapshot('open', { nondeterministic: ['Event:FailedScheduling'] });
     },
   },
   {
@@ -132,7 +132,7 @@ export const filterScenarios: readonly Scenario[] = [
         makePod('by-name', requiredNodeAffinity(nodeNameTerm('a'))),
         makePod('unknown-name', requiredNodeAffinity(nodeNameTerm('c'))),
         makePod('two-names', requiredNodeAffinity(nodeNameTerm('a', 'b'))),
-        makePod('too-large', { ...requiredNodeAffinity(nodeNameTerm('a')), ...requesting({ cpu: '100k' }) }),
+        makePod('too-large', { ...requiredNodeAffinity(nodeNameTerm('a')), ...withRequests({ cpu: '100k' }) }),
         makePod('ssd', { nodeSelector: { disk: 'ssd' } }),
       );
       await session.snapshot('decided');
@@ -157,7 +157,7 @@ export const filterScenarios: readonly Scenario[] = [
         podWithHostPort('any', {}),
       );
       await session.snapshot('taken');
-      await remove(session, 'pods/first');
+      await deleteAndWait(session, 'pods/first');
       await session.snapshot('still taken');
       await session.kubelet.setPod('second', 'succeeded');
       await untilRunning(session, 'any');
@@ -177,13 +177,13 @@ export const filterScenarios: readonly Scenario[] = [
       const initContainer = { name: 'init', image: 'web', resources: { requests: { cpu: '1500m' } } };
       await schedule(
         session,
-        makePod('huge', requesting({ cpu: '3', memory: '3Gi', 'ephemeral-storage': '1Pi' })),
+        makePod('huge', withRequests({ cpu: '3', memory: '3Gi', 'ephemeral-storage': '1Pi' })),
         makePod('whole', { resources: { requests: { memory: '3Gi' } } }),
         makePod('sidecar', {
-          ...requesting({ cpu: '1' }),
+          ...withRequests({ cpu: '1' }),
           initContainers: [{ ...initContainer, restartPolicy: 'Always' }],
         }),
-        makePod('init', { ...requesting({ cpu: '1' }), initContainers: [initContainer] }),
+        makePod('init', { ...withRequests({ cpu: '1' }), initContainers: [initContainer] }),
         makePod('gpu-1', gpuSpec),
         makePod('gpu-2', gpuSpec),
         makePod('small'),
@@ -203,8 +203,8 @@ export const filterScenarios: readonly Scenario[] = [
       const small = ['p', 'q', 'r', 't'];
       await schedule(
         session,
-        ...small.map((name) => makePod(name, requesting({ cpu: '1' }))),
-        makePod('large', requesting({ cpu: '4' })),
+        ...small.map((name) => makePod(name, withRequests({ cpu: '1' }))),
+        makePod('large', withRequests({ cpu: '4' })),
       );
       for (const name of small) {
         await session.snapshot(`with ${name}`);
@@ -253,8 +253,8 @@ export const filterScenarios: readonly Scenario[] = [
       );
       await session.kubectl('label pod second unrelated=yes');
       await session.snapshot('two wait');
-      await remove(session, 'pods/plain');
-      await remove(session, 'pods/first');
+      await deleteAndWait(session, 'pods/plain');
+      await deleteAndWait(session, 'pods/first');
       await untilRunning(session, 'third');
       await session.snapshot('replaced');
     },
@@ -293,7 +293,7 @@ export const filterScenarios: readonly Scenario[] = [
     exclusive: true,
     async run(session) {
       await session.kubelet.addNode('a', withCapacity({ pods: '1' }));
-      await prepare(
+      await createAndSettle(
         session,
         makeManifest('scheduling.k8s.io/v1', 'PriorityClass', 'polite', { value: 10, preemptionPolicy: 'Never' }),
       );
@@ -301,7 +301,7 @@ export const filterScenarios: readonly Scenario[] = [
       await session.snapshot('both wait');
       const backoffEndsAtMs = Date.now() + 2_000;
       await session.until('both backoffs have ended', async () => Date.now() > backoffEndsAtMs);
-      await remove(session, 'pods/holder');
+      await deleteAndWait(session, 'pods/holder');
       await untilRunning(session, 'high');
       await session.snapshot('the higher one runs');
     },

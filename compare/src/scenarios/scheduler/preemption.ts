@@ -1,11 +1,11 @@
 // Pod preemption. Each scenario runs on Kubernetes and on kubelab, and the results are compared.
 
 import type { Scenario, Session } from '../../contract.js';
-import { appMetadata, makeManifest, makePod, requesting, withCapacity } from '../cluster/objects.js';
-import { prepare, schedule, untilRunning } from '../cluster/steps.js';
+import { appMetadata, makeManifest, makePod, withRequests, withCapacity } from '../cluster/objects.js';
+import { createAndSettle, schedule, untilRunning } from '../cluster/steps.js';
 
-const priorityPod = (name: string, priorityClassName: string, cpu: number, nodeName?: string) =>
-  makePod(appMetadata(name, name), { priorityClassName, nodeName, ...requesting({ cpu }) });
+const makePriorityPod = (name: string, priorityClassName: string, cpu: number, nodeName?: string) =>
+  makePod(appMetadata(name, name), { priorityClassName, nodeName, ...withRequests({ cpu }) });
 
 /** Creates three PriorityClasses and nodes with 4 CPUs. Victims stay terminating until `completePreemption` is called. */
 async function setUp(session: Session, ...nodeNames: string[]): Promise<void> {
@@ -18,7 +18,7 @@ async function setUp(session: Session, ...nodeNames: string[]): Promise<void> {
 async function completePreemption(session: Session, preemptor: string): Promise<void> {
   await session.kubelet.holdTermination(false);
   await untilRunning(session, preemptor);
-  await session.snapshot('placed', { random: ['Event:FailedScheduling'] });
+  await session.snapshot('placed', { nondeterministic: ['Event:FailedScheduling'] });
 }
 
 export const preemptionScenarios: readonly Scenario[] = [
@@ -30,14 +30,14 @@ export const preemptionScenarios: readonly Scenario[] = [
       await setUp(session, 'a');
       await schedule(
         session,
-        priorityPod('victim', 'low', 2),
-        priorityPod('spared', 'middle', 1),
-        priorityPod('tiny', 'low', 0),
-        priorityPod('urgent', 'high', 3),
+        makePriorityPod('victim', 'low', 2),
+        makePriorityPod('spared', 'middle', 1),
+        makePriorityPod('tiny', 'low', 0),
+        makePriorityPod('urgent', 'high', 3),
       );
       await session.snapshot('nominated');
       await session.kubectl('get pods -o wide');
-      await schedule(session, priorityPod('late', 'low', 1));
+      await schedule(session, makePriorityPod('late', 'low', 1));
       await session.delete('pods/tiny', { gracePeriodSeconds: 0 });
       await session.snapshot('the place is kept');
       await completePreemption(session, 'urgent');
@@ -51,18 +51,18 @@ export const preemptionScenarios: readonly Scenario[] = [
       await setUp(session, 'a', 'b', 'c');
       await schedule(
         session,
-        priorityPod('guarded', 'low', 4, 'a'),
-        priorityPod('important', 'middle', 4, 'b'),
-        priorityPod('left', 'low', 2, 'c'),
-        priorityPod('right', 'low', 2, 'c'),
+        makePriorityPod('guarded', 'low', 4, 'a'),
+        makePriorityPod('important', 'middle', 4, 'b'),
+        makePriorityPod('left', 'low', 2, 'c'),
+        makePriorityPod('right', 'low', 2, 'c'),
       );
-      await prepare(
+      await createAndSettle(
         session,
         makeManifest('policy/v1', 'PodDisruptionBudget', 'guarded', {
           spec: { minAvailable: 1, selector: { matchLabels: { app: 'guarded' } } },
         }),
       );
-      await schedule(session, priorityPod('urgent', 'high', 4));
+      await schedule(session, makePriorityPod('urgent', 'high', 4));
       await session.snapshot('nominated');
       await completePreemption(session, 'urgent');
     },
@@ -75,11 +75,11 @@ export const preemptionScenarios: readonly Scenario[] = [
       await setUp(session, 'a', 'b');
       await schedule(
         session,
-        priorityPod('large', 'high', 3, 'a'),
-        priorityPod('small', 'low', 1, 'a'),
-        priorityPod('peer', 'middle', 4, 'b'),
-        priorityPod('waits', 'middle', 2),
-        priorityPod('huge', 'high', 5),
+        makePriorityPod('large', 'high', 3, 'a'),
+        makePriorityPod('small', 'low', 1, 'a'),
+        makePriorityPod('peer', 'middle', 4, 'b'),
+        makePriorityPod('waits', 'middle', 2),
+        makePriorityPod('huge', 'high', 5),
       );
       await session.snapshot('nobody is preempted');
     },
@@ -90,9 +90,9 @@ export const preemptionScenarios: readonly Scenario[] = [
     exclusive: true,
     async run(session) {
       await setUp(session, 'a');
-      await schedule(session, priorityPod('victim', 'low', 4), priorityPod('first', 'middle', 4));
+      await schedule(session, makePriorityPod('victim', 'low', 4), makePriorityPod('first', 'middle', 4));
       await session.settle();
-      await schedule(session, priorityPod('second', 'high', 4));
+      await schedule(session, makePriorityPod('second', 'high', 4));
       await session.snapshot('the nomination has moved');
       await completePreemption(session, 'second');
     },

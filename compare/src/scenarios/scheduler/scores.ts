@@ -8,16 +8,16 @@ import {
   hostLabel,
   inZone,
   makePod,
-  requesting,
+  withRequests,
   makeService,
   withCapacity,
   withLabel,
   zoneLabel,
 } from '../cluster/objects.js';
-import { prepare, schedule } from '../cluster/steps.js';
+import { createAndSettle, schedule } from '../cluster/steps.js';
 
-const preferring = (relation: string, ...terms: object[]) => ({
-  affinity: { [relation]: { preferredDuringSchedulingIgnoredDuringExecution: terms } },
+const preferredAffinity = (affinityKind: string, ...terms: object[]) => ({
+  affinity: { [affinityKind]: { preferredDuringSchedulingIgnoredDuringExecution: terms } },
 });
 const labelSelector = { matchLabels: { app: 'web' } };
 
@@ -43,7 +43,7 @@ export const scoreScenarios: readonly Scenario[] = [
       await schedule(
         session,
         ...cpuAndMemoryRequests.map(([cpu, gibibytes], index) =>
-          makePod(`web-${index}`, requesting({ cpu, memory: `${gibibytes}Gi` })),
+          makePod(`web-${index}`, withRequests({ cpu, memory: `${gibibytes}Gi` })),
         ),
       );
       await session.snapshot('placed');
@@ -60,7 +60,7 @@ export const scoreScenarios: readonly Scenario[] = [
       });
       await session.kubectl('taint node a busy:PreferNoSchedule');
       await session.settle();
-      const zones = preferring(
+      const zones = preferredAffinity(
         'nodeAffinity',
         { weight: 80, preference: withLabel(zoneLabel, 'a') },
         { weight: 20, preference: withLabel(zoneLabel, 'b') },
@@ -90,12 +90,12 @@ export const scoreScenarios: readonly Scenario[] = [
         whenUnsatisfiable: 'ScheduleAnyway',
         labelSelector,
       };
-      await prepare(session, makeService('cache', { selector: { app: 'cache' } }));
+      await createAndSettle(session, makeService('cache', { selector: { app: 'cache' } }));
       await schedule(
         session,
         makePod(appMetadata('web')),
-        makePod('near', preferring('podAffinity', term)),
-        makePod('far', preferring('podAntiAffinity', term)),
+        makePod('near', preferredAffinity('podAffinity', term)),
+        makePod('far', preferredAffinity('podAntiAffinity', term)),
         makePod('spread', { topologySpreadConstraints: [constraint] }),
         makePod(appMetadata('attracted')),
         makePod(appMetadata('cache-1', 'cache')),

@@ -13,7 +13,7 @@ import {
   withLabel,
   zoneLabel,
 } from '../cluster/objects.js';
-import { createBoundPvcs, prepare, remove, schedule, untilRunning } from '../cluster/steps.js';
+import { createBoundPvcs, createAndSettle, deleteAndWait, schedule, untilRunning } from '../cluster/steps.js';
 
 const { driver, storageClass, makePvc, volume } = storageFactories('fast');
 const delayedBinding = { volumeBindingMode: 'WaitForFirstConsumer' };
@@ -26,7 +26,7 @@ const zoneAffinity = (zone: string) => ({
  * trigger another scheduling attempt.
  */
 const ignoreRepeatedEvents = {
-  random: ['Event.count', 'Event:FailedScheduling', 'Event:WaitForPodScheduled'],
+  nondeterministic: ['Event.count', 'Event:FailedScheduling', 'Event:WaitForPodScheduled'],
 };
 
 async function setUp(session: Session, driverSpec: object = {}): Promise<void> {
@@ -54,7 +54,7 @@ export const volumeScenarios: readonly Scenario[] = [
       await session.delete('persistentvolumeclaims/leaving');
       await session.settle();
       await schedule(session, ...['missing', 'unbound', 'leaving'].map((name) => makePod(name, withPvcVolumes(name))));
-      await session.snapshot('all wait', { random: ['Event.count'] });
+      await session.snapshot('all wait', { nondeterministic: ['Event.count'] });
       await session.patch('persistentvolumeclaims/leaving', { metadata: { finalizers: null } });
     },
   },
@@ -64,13 +64,13 @@ export const volumeScenarios: readonly Scenario[] = [
     exclusive: true,
     async run(session) {
       await setUp(session);
-      await prepare(
+      await createAndSettle(
         session,
         storageClass({ ...delayedBinding, provisioner: 'kubernetes.io/no-provisioner' }),
         volume('small', zoneAffinity('a')),
         volume('large', { ...zoneAffinity('b'), capacity: { storage: '5Gi' } }),
       );
-      await prepare(session, makePvc('data', storageRequest('2Gi')), makePvc('huge', storageRequest('1Ti')));
+      await createAndSettle(session, makePvc('data', storageRequest('2Gi')), makePvc('huge', storageRequest('1Ti')));
       await schedule(
         session,
         makePod('web', withPvcVolumes('data')),
@@ -86,14 +86,14 @@ export const volumeScenarios: readonly Scenario[] = [
     exclusive: true,
     async run(session) {
       await setUp(session);
-      await prepare(
+      await createAndSettle(
         session,
         storageClass({
           ...delayedBinding,
           allowedTopologies: [{ matchLabelExpressions: [{ key: zoneLabel, values: ['b'] }] }],
         }),
       );
-      await prepare(session, makePvc('data'));
+      await createAndSettle(session, makePvc('data'));
       await session.create(makePod('web', withPvcVolumes('data')));
       await untilSelected(session);
       await session.snapshot('selected', ignoreRepeatedEvents);
@@ -121,12 +121,12 @@ export const volumeScenarios: readonly Scenario[] = [
           nodeTopology: withLabel(zoneLabel, zone),
           ...sizes,
         });
-      await prepare(
+      await createAndSettle(
         session,
         storageClass(delayedBinding),
         makeZoneCapacity('a', { capacity: '1Ti', maximumVolumeSize: '1Gi' }),
       );
-      await prepare(session, makePvc('data', storageRequest('2Gi')));
+      await createAndSettle(session, makePvc('data', storageRequest('2Gi')));
       await schedule(session, makePod('web', withPvcVolumes('data')));
       await session.snapshot('no room', ignoreRepeatedEvents);
       await session.create(makeZoneCapacity('b', { capacity: '2Gi' }));
@@ -161,7 +161,7 @@ export const volumeScenarios: readonly Scenario[] = [
     async run(session) {
       await setUp(session);
       const singlePodAccess = { accessModes: ['ReadWriteOncePod'] };
-      await prepare(session, volume('data', { ...singlePodAccess, ...zoneAffinity('a') }));
+      await createAndSettle(session, volume('data', { ...singlePodAccess, ...zoneAffinity('a') }));
       await createBoundPvcs(session, makePvc('data', singlePodAccess));
       const rbdDiskSpec = {
         nodeSelector: { [zoneLabel]: 'b' },
@@ -175,7 +175,7 @@ export const volumeScenarios: readonly Scenario[] = [
         makePod('disk-2', rbdDiskSpec),
       );
       await session.snapshot('in use');
-      await remove(session, 'pods/first');
+      await deleteAndWait(session, 'pods/first');
       await untilRunning(session, 'second');
       await session.snapshot('handed over');
     },
@@ -188,7 +188,7 @@ export const volumeScenarios: readonly Scenario[] = [
       await setUp(session);
       const drivers = [{ name: driver, nodeID: 'a', allocatable: { count: 2 } }];
       const attachment = { attacher: driver, nodeName: 'a', source: { persistentVolumeName: 'fast-left' } };
-      await prepare(
+      await createAndSettle(
         session,
         makeManifest('storage.k8s.io/v1', 'CSINode', 'a', { spec: { drivers } }),
         makeManifest('storage.k8s.io/v1', 'VolumeAttachment', 'left', { spec: attachment }),
@@ -221,7 +221,7 @@ export const storageScoreScenario: Scenario = {
         nodeTopology: { matchLabels: { [zoneLabel]: zone } },
         capacity,
       });
-    await prepare(
+    await createAndSettle(
       session,
       storageClass(delayedBinding),
       storageCapacity('a', '2Gi'),

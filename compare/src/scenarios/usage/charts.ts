@@ -21,7 +21,7 @@ const databaseYaml = (storage: string) => `{${header('apps/v1', 'StatefulSet', '
       ${selector}, ${podTemplate()}, volumeClaimTemplates: [{metadata: {name: data}, spec: {storageClassName: $NS,
       accessModes: [ReadWriteOnce], resources: {requests: {storage: ${storage}}}}}]}}`;
 const hookJobHeader = `${header('batch/v1', 'Job', 'migrate', 'annotations: {helm.sh/hook: pre-upgrade}')}`;
-const release = (version: number, status: string) => `{type: helm.sh/release.v1, data: {release: SDRzSQ==},
+const releaseSecret = (version: number, status: string) => `{type: helm.sh/release.v1, data: {release: SDRzSQ==},
       metadata: {name: sh.helm.release.v1.web.v${version}, labels: {owner: helm, status: ${status}}}}`;
 const applyWebAs = 'APPLY apps/v1/deployments/web?fieldManager';
 const duplicateEnv = 'env: [{name: A, value: a}, {name: A, value: b}]';
@@ -56,7 +56,7 @@ export const chartScenarios: readonly Scenario[] = [
   scripted(
     'chart-hooks',
     `
-    POST v1/secrets?fieldManager=helm ${release(1, 'pending-install')}
+    POST v1/secrets?fieldManager=helm ${releaseSecret(1, 'pending-install')}
     DELETE batch/v1/jobs/migrate {propagationPolicy: Background}
     POST batch/v1/jobs?fieldManager=helm {${hookJobHeader}, spec: {${podTemplate('', 'restartPolicy: Never')}}}
     exit 0
@@ -65,8 +65,8 @@ export const chartScenarios: readonly Scenario[] = [
     STRATEGIC batch/v1/jobs/migrate {spec: {${podTemplate('args: [again]')}}}
     kubectl replace -f - < {${hookJobHeader}, spec: {${podTemplate('', 'restartPolicy: Never')}}}
     DELETE batch/v1/jobs/migrate {propagationPolicy: Background}
-    PUT v1/secrets/sh.helm.release.v1.web.v1?fieldManager=helm ${release(1, 'deployed')}
-    POST v1/secrets?fieldManager=helm ${release(2, 'failed')}
+    PUT v1/secrets/sh.helm.release.v1.web.v1?fieldManager=helm ${releaseSecret(1, 'deployed')}
+    POST v1/secrets?fieldManager=helm ${releaseSecret(2, 'failed')}
     GET v1/secrets?labelSelector=owner%3Dhelm,status+in+(deployed,superseded)&fieldSelector=type%3Dhelm.sh/release.v1
     snapshot installed`,
   ),

@@ -3,7 +3,7 @@
 import type { Scenario } from '../../contract.js';
 import { crdsPath, crdPrefix, things } from '../api/custom.js';
 import { header } from './parts.js';
-import { register, withWebhook } from './webhooks.js';
+import { registerWebhook, withWebhook } from './webhooks.js';
 
 /** The stable and beta metrics of kube-apiserver, without those that docs/reference/differences.md names. */
 const metricNames = [
@@ -42,7 +42,7 @@ const warmUpScenario = withWebhook(
     create {${header(admissionApi, 'ValidatingAdmissionPolicy', '$NS')}, spec: {validations: [{expression: 'false'}],
       matchConstraints: {resourceRules: [{apiGroups: [$NS.io], apiVersions: [v1], operations: [CREATE], resources: [things]}]}}}
     create {${header(admissionApi, 'ValidatingAdmissionPolicyBinding', '$NS')}, spec: {policyName: $NS, validationActions: [Warn]}}
-    ${register('Validating', 'operations: [CREATE], resources: [things]')}
+    ${registerWebhook('Validating', 'operations: [CREATE], resources: [things]')}
     POST ${things} quiet {${header('$NS.io/v1', 'Thing', 'a')}}
     GET v1/endpoints`,
 );

@@ -2,7 +2,7 @@ import type { Scenario } from '../../contract.js';
 import { scripted } from '../api/script.js';
 import { header, podTemplate, selector, webHeader } from './parts.js';
 
-const rbac = 'rbac.authorization.k8s.io/v1';
+const rbacApi = 'rbac.authorization.k8s.io/v1';
 const networkingApi = 'networking.k8s.io/v1';
 const applyTwice = (path: string, body: string) => `APPLY ${path}?fieldManager=helm ${body}
     settle
@@ -69,19 +69,19 @@ export const platformScenarios: readonly Scenario[] = [
     'platform-delegation',
     `
     ${applyTwice(
-      `${rbac}/roles/a`,
-      `{${header(rbac, 'Role', 'a')}, rules: [{apiGroups: [rbac.authorization.k8s.io, ''],
+      `${rbacApi}/roles/a`,
+      `{${header(rbacApi, 'Role', 'a')}, rules: [{apiGroups: [rbac.authorization.k8s.io, ''],
       resources: [roles, rolebindings, secrets], verbs: [create, patch]}]}`,
     )}
     ${applyTwice(
-      `${rbac}/rolebindings/a`,
-      `{${header(rbac, 'RoleBinding', 'a')}, roleRef: {kind: Role, name: a},
+      `${rbacApi}/rolebindings/a`,
+      `{${header(rbacApi, 'RoleBinding', 'a')}, roleRef: {kind: Role, name: a},
       subjects: [{kind: ServiceAccount, name: default, apiGroup: ''}]}`,
     )}
-    ${applyTwice(`${rbac}/roles/empty`, `{${header(rbac, 'Role', 'empty', 'creationTimestamp: null')}, rules: null}`)}
-    APPLY ${rbac}/roles/b?fieldManager=a ${asOperator} {${header(rbac, 'Role', 'b')}, rules: [{apiGroups: [''],
+    ${applyTwice(`${rbacApi}/roles/empty`, `{${header(rbacApi, 'Role', 'empty', 'creationTimestamp: null')}, rules: null}`)}
+    APPLY ${rbacApi}/roles/b?fieldManager=a ${asOperator} {${header(rbacApi, 'Role', 'b')}, rules: [{apiGroups: [''],
       resources: [secrets, pods], verbs: [get, create]}]}
-    POST ${rbac}/rolebindings ${asOperator} {metadata: {name: b}, roleRef: {kind: Role, name: later}}
+    POST ${rbacApi}/rolebindings ${asOperator} {metadata: {name: b}, roleRef: {kind: Role, name: later}}
     GET /api/v1/secrets?limit=500&resourceVersion=0 ${asOperator}`,
   ),
   scripted(

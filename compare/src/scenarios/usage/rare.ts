@@ -2,19 +2,19 @@ import type { Scenario } from '../../contract.js';
 import { anySchema, crdsPath, crdPrefix, things } from '../api/custom.js';
 import { idleSpec, scripted } from '../api/script.js';
 import { header } from './parts.js';
-import { register, withWebhook } from './webhooks.js';
+import { registerWebhook, withWebhook } from './webhooks.js';
 
 const admissionApi = 'admissionregistration.k8s.io/v1';
-const policy = (resources: string, fields: string) =>
+const policyYaml = (resources: string, fields: string) =>
   `{${header(admissionApi, 'ValidatingAdmissionPolicy', '$NS')}, spec: {${fields}, matchConstraints:
       {resourceRules: [{apiGroups: ['*'], apiVersions: ['*'], operations: ['*'], resources: [${resources}]}],
       objectSelector: {matchLabels: {checked: $NS}}}}}`;
 const tryPolicy = (fields: string) =>
-  `POST /apis/${admissionApi}/validatingadmissionpolicies?dryRun=All quiet ${policy('secrets', fields)}`;
-const passing = "validations: [{expression: 'true'}]";
+  `POST /apis/${admissionApi}/validatingadmissionpolicies?dryRun=All quiet ${policyYaml('secrets', fields)}`;
+const passingValidation = "validations: [{expression: 'true'}]";
 const variable = "variables: [{name: a, expression: '1'}]";
-const partial = 'accept:application/json;g=meta.k8s.io;v=v1;as=PartialObjectMetadata';
-const reviews = 'authorization.k8s.io/v1/localsubjectaccessreviews';
+const acceptMetadata = 'accept:application/json;g=meta.k8s.io;v=v1;as=PartialObjectMetadata';
+const localReviewsPath = 'authorization.k8s.io/v1/localsubjectaccessreviews';
 const reviewSpec = 'spec: {user: ada, resourceAttributes: {namespace: $NS}}';
 const eventYaml = `{${header('events.k8s.io/v1', 'Event', 'a')}, eventTime: '2099-01-01T00:00:00.000000Z', note: a,
       reportingController: a.io/b, reportingInstance: a, action: A, reason: A, type: Normal,
@@ -32,11 +32,11 @@ export const rareScenarios: readonly Scenario[] = [
     ${tryPolicy("validations: [{expression: 'params.a == 1'}], paramKind: {apiVersion: v1, kind: Secret}")}
     ${tryPolicy("validations: [{expression: 'variables.a == 1'}]")}
     ${tryPolicy(`${variable}, validations: [{expression: 'variables.a == 1 && has(variables.a)'}]`)}
-    ${tryPolicy(`${passing}, variables: [{name: a, expression: variables.b}, {name: b, expression: '1'}]`)}
-    ${tryPolicy(`${passing}, ${variable}, matchConditions: [{name: a, expression: 'variables.a == 1'}]`)}
+    ${tryPolicy(`${passingValidation}, variables: [{name: a, expression: variables.b}, {name: b, expression: '1'}]`)}
+    ${tryPolicy(`${passingValidation}, ${variable}, matchConditions: [{name: a, expression: 'variables.a == 1'}]`)}
     ${tryPolicy(`validations: [{expression: 'true',
       messageExpression: 'authorizer.path("/").check("get").reason()'}]`)}
-    create ${policy('secrets, tokenreviews', "validations: [{expression: 'has(request.name)'}]")}
+    create ${policyYaml('secrets, tokenreviews', "validations: [{expression: 'has(request.name)'}]")}
     create {${header(admissionApi, 'ValidatingAdmissionPolicyBinding', '$NS')},
       spec: {policyName: $NS, validationActions: [Deny]}}
     settle
@@ -54,11 +54,11 @@ export const rareScenarios: readonly Scenario[] = [
       return { allowed: false };
     },
     `
-    POST ${reviews} {${reviewSpec}}
+    POST ${localReviewsPath} {${reviewSpec}}
     POST /apis/authorization.k8s.io/v1/subjectaccessreviews {metadata: {namespace: a, uid: a}, ${reviewSpec}}
     POST /apis/authorization.k8s.io/v1/subjectaccessreviews {metadata: {name: a}}
-    ${register('Validating', 'operations: [CREATE], resources: [localsubjectaccessreviews]')}
-    POST ${reviews} {${reviewSpec}}`,
+    ${registerWebhook('Validating', 'operations: [CREATE], resources: [localsubjectaccessreviews]')}
+    POST ${localReviewsPath} {${reviewSpec}}`,
   ),
   scripted(
     'rare-requests',
@@ -70,9 +70,9 @@ export const rareScenarios: readonly Scenario[] = [
     DELETE ${things}/a/status
     PUT ${things} {}
     MERGE ${things} {}
-    GET ${things} ${partial}
-    GET apps/v1/deployments ${partial}
-    GET v1/serviceaccounts/default ${partial}List
+    GET ${things} ${acceptMetadata}
+    GET apps/v1/deployments ${acceptMetadata}
+    GET v1/serviceaccounts/default ${acceptMetadata}List
     DELETE ${crdsPath}/things.$NS.io quiet
     APPLY events.k8s.io/v1/events/a?fieldManager=a ${eventYaml}
     MERGE v1/events/a {count: 2}

@@ -39,7 +39,7 @@ export function withWebhook(name: string, respond: Respond, steps: string): Scen
   return { name, steps, run };
 }
 
-export const register = (type: string, rule: string) =>
+export const registerWebhook = (type: string, rule: string) =>
   `create {${header('admissionregistration.k8s.io/v1', `${type}WebhookConfiguration`, '$NS')}, webhooks: [{name: a.example.com,
       clientConfig: $CLIENT, sideEffects: None, admissionReviewVersions: [v1], timeoutSeconds: 30, namespaceSelector:
       {matchLabels: {kubernetes.io/metadata.name: $NS}}, rules: [{apiGroups: ['*'], apiVersions: ['*'], ${rule}}]}]}
@@ -64,7 +64,7 @@ export const webhookScenarios: readonly Scenario[] = [
       return { allowed: true, patchType: 'JSONPatch', patch: btoa(JSON.stringify(sidecar)) };
     },
     `
-    ${register('Mutating', 'operations: [CREATE], resources: [pods]')}
+    ${registerWebhook('Mutating', 'operations: [CREATE], resources: [pods]')}
     POST v1/pods?dryRun=All {metadata: {name: a}, spec: {containers: [{name: main, image: web}]}}
     POST v1/pods {metadata: {name: a}, spec: {containers: [{name: proxy, image: web}]}}
     create {${webHeader}, spec: {${selector}, ${podTemplate()}}}
@@ -78,7 +78,7 @@ export const webhookScenarios: readonly Scenario[] = [
       return verdicts.get(review.object?.metadata.name) ?? { allowed: true, warnings: ['deprecated'] };
     },
     `
-    ${register('Validating', "operations: ['*'], resources: [secrets, deployments/scale, pods/eviction]")}
+    ${registerWebhook('Validating', "operations: ['*'], resources: [secrets, deployments/scale, pods/eviction]")}
     POST v1/secrets {metadata: {name: silent}}
     POST v1/secrets {metadata: {name: denied}}
     POST v1/secrets {metadata: {name: invalid}}

@@ -3,9 +3,9 @@
 
 import type { Event } from '@kubelab/api';
 import type { Scenario, Session } from '../../contract.js';
-import { makeAutoscaler, labels, replicaSet, template } from './manifests.js';
+import { makeAutoscaler, labels, makeReplicaSet, template } from './manifests.js';
 import { withMetrics } from './metrics-adapter.js';
-import { untilCondition, untilCount, reach } from './steps.js';
+import { untilCondition, untilCount, untilStatus } from './steps.js';
 
 const webHpa = 'horizontalpodautoscalers/web';
 const averageTarget = { type: 'AverageValue', averageValue: '1' };
@@ -15,8 +15,8 @@ const externalMetric = {
 };
 
 const utilization = (averageUtilization: number) => ({ type: 'Utilization', averageUtilization });
-const resource = (name: string, target: object) => ({ type: 'Resource', resource: { name, target } });
-const cpuMetric = (percent: number) => resource('cpu', utilization(percent));
+const resourceMetric = (name: string, target: object) => ({ type: 'Resource', resource: { name, target } });
+const cpuMetric = (percent: number) => resourceMetric('cpu', utilization(percent));
 const serviceMetric = (target: object) => ({
   type: 'Object',
   object: {
@@ -36,13 +36,13 @@ async function recordFirstDecisions(
   });
   for (const [name, replicas] of cases)
     await session.create(
-      replicaSet(
+      makeReplicaSet(
         { replicas, selector: { matchLabels: { name } }, template: { metadata: { labels: { name } }, spec } },
         { name },
       ),
     );
   await Promise.all(
-    cases.map(([name, replicas]) => reach(session, `replicasets/${name}`, { readyReplicas: replicas })),
+    cases.map(([name, replicas]) => untilStatus(session, `replicasets/${name}`, { readyReplicas: replicas })),
   );
   for (const [name, , metrics, behavior] of cases) {
     const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'ReplicaSet', name };
@@ -70,8 +70,8 @@ export const autoscalerScenarios: readonly Scenario[] = [
     covers: ['horizontalpodautoscaling'],
     slow: true,
     run: async (session) => {
-      await session.create(replicaSet(), makeAutoscaler({ minReplicas: 2 }));
-      await reach(session, 'replicasets/web', { readyReplicas: 2 });
+      await session.create(makeReplicaSet(), makeAutoscaler({ minReplicas: 2 }));
+      await untilStatus(session, 'replicasets/web', { readyReplicas: 2 });
       await session.snapshot('raised');
       await session.kubectl('get hpa');
       await session.kubectl('describe hpa web');
@@ -82,8 +82,8 @@ export const autoscalerScenarios: readonly Scenario[] = [
     covers: ['horizontalpodautoscaling'],
     slow: true,
     run: async (session) => {
-      await session.create(replicaSet({ replicas: 4 }));
-      await reach(session, 'replicasets/web', { readyReplicas: 4 });
+      await session.create(makeReplicaSet({ replicas: 4 }));
+      await untilStatus(session, 'replicasets/web', { readyReplicas: 4 });
       await session.create(makeAutoscaler());
       await untilCount(session, 'pods', 3);
       await session.snapshot('lowered');
@@ -101,7 +101,7 @@ export const autoscalerScenarios: readonly Scenario[] = [
       };
       for (const [name, target] of Object.entries(targets))
         await session.create(makeAutoscaler({ scaleTargetRef: { ...target, name } }, { name }));
-      await session.create(replicaSet({ replicas: 0 }), makeAutoscaler());
+      await session.create(makeReplicaSet({ replicas: 0 }), makeAutoscaler());
       await untilCondition(session, webHpa, 'ScalingDisabled');
       await session.snapshot('disabled');
     },
@@ -117,7 +117,7 @@ export const autoscalerScenarios: readonly Scenario[] = [
         { type: 'Object', object: { metric: { name: 'hits' }, describedObject, target: averageTarget } },
         externalMetric,
       ];
-      await session.create(replicaSet(), makeAutoscaler({ metrics }));
+      await session.create(makeReplicaSet(), makeAutoscaler({ metrics }));
       await untilCondition(session, webHpa, 'ScalingActive');
       await session.snapshot('no adapter');
       await session.kubectl('get hpa');
@@ -128,8 +128,8 @@ export const autoscalerScenarios: readonly Scenario[] = [
     covers: ['horizontalpodautoscaling'],
     slow: true,
     run: async (session) => {
-      await session.create(replicaSet());
-      await reach(session, 'replicasets/web', { readyReplicas: 1 });
+      await session.create(makeReplicaSet());
+      await untilStatus(session, 'replicasets/web', { readyReplicas: 1 });
       await session.create(makeAutoscaler({ metrics: [externalMetric] }, { name: 'first' }));
       await untilCondition(session, 'horizontalpodautoscalers/first', 'ScalingActive');
       await session.create(makeAutoscaler({ metrics: [externalMetric] }));
@@ -161,9 +161,9 @@ export const autoscalerScenarios: readonly Scenario[] = [
             { scaleUp: { policies: [{ type: 'Pods', value: 1, periodSeconds: 60 }] } },
           ],
           ['delayed', 1, [cpuMetric(10)], { scaleUp: { stabilizationWindowSeconds: 60 } }],
-          ['memory', 1, [resource('memory', { type: 'AverageValue', averageValue: '60Mi' })]],
-          ['no-request', 1, [resource('memory', utilization(50))]],
-          ['one-missing', 1, [resource('memory', utilization(50)), cpuMetric(100)]],
+          ['memory', 1, [resourceMetric('memory', { type: 'AverageValue', averageValue: '60Mi' })]],
+          ['no-request', 1, [resourceMetric('memory', utilization(50))]],
+          ['one-missing', 1, [resourceMetric('memory', utilization(50)), cpuMetric(100)]],
           [
             'container',
             1,

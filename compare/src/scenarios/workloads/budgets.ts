@@ -3,7 +3,7 @@
 
 import type { Scenario, Session } from '../../contract.js';
 import { makeBudget, makeDeployment, makeJob, makePod, statefulSet, template } from './manifests.js';
-import { untilCondition, makeReady, reach, runningPod, setImage, setSpec } from './steps.js';
+import { untilCondition, makeReady, untilStatus, waitForRunningPod, setImage, setSpec } from './steps.js';
 
 const webBudget = 'poddisruptionbudgets/web';
 
@@ -24,7 +24,7 @@ export const budgetScenarios: readonly Scenario[] = [
       await session.create(makePod('a'), makePod('b'));
       await session.settle();
       await session.create(makeBudget({ minAvailable: 1 }));
-      await reach(session, webBudget, { disruptionsAllowed: 1 });
+      await untilStatus(session, webBudget, { disruptionsAllowed: 1 });
       await session.kubelet.holdTermination(true);
       await evict(session, 'a', { dryRun: ['All'] });
       await session.snapshot('allowed');
@@ -91,10 +91,10 @@ export const budgetScenarios: readonly Scenario[] = [
     covers: ['disruption'],
     run: async (session) => {
       await session.create(makeJob());
-      await reach(session, 'jobs/web', { ready: 1 });
+      await untilStatus(session, 'jobs/web', { ready: 1 });
       await session.create(makeBudget({ maxUnavailable: 1 }));
       await untilCondition(session, webBudget, 'SyncFailed');
-      await evict(session, await runningPod(session));
+      await evict(session, await waitForRunningPod(session));
       await session.snapshot('a Job has no scale');
     },
   },

@@ -3,7 +3,7 @@
 import type { Job } from '@kubelab/api';
 import type { Scenario, Session } from '../../contract.js';
 import { makeCronJob } from './manifests.js';
-import { untilCondition, untilCount, exitPod, reach, setSpec } from './steps.js';
+import { untilCondition, untilCount, exitPod, untilStatus, setSpec } from './steps.js';
 
 const webCronJob = 'cronjobs/web';
 
@@ -23,7 +23,7 @@ function untilJobsReady(session: Session): Promise<void> {
 }
 
 function untilNoActiveJob(session: Session): Promise<void> {
-  return reach(session, webCronJob, { active: 0 });
+  return untilStatus(session, webCronJob, { active: 0 });
 }
 
 export const cronJobScenarios: readonly Scenario[] = [

@@ -3,13 +3,13 @@
 
 import type { Scenario, Session } from '../../contract.js';
 import { makeDaemonSet, labels, template } from './manifests.js';
-import { untilCount, exitPod, makeReady, reach, setImage, setSpec } from './steps.js';
+import { untilCount, exitPod, makeReady, untilStatus, setImage, setSpec } from './steps.js';
 
 const webDaemonSet = 'daemonsets/web';
 
 async function startDaemonSet(session: Session, spec: object = {}, nodeCount = 1): Promise<void> {
   await session.create(makeDaemonSet(spec));
-  await reach(session, webDaemonSet, { numberAvailable: nodeCount });
+  await untilStatus(session, webDaemonSet, { numberAvailable: nodeCount });
 }
 
 export const daemonSetScenarios: readonly Scenario[] = [
@@ -40,7 +40,7 @@ export const daemonSetScenarios: readonly Scenario[] = [
     covers: ['daemonset'],
     run: async (session) => {
       await session.kubectl('apply -f -', JSON.stringify(makeDaemonSet({ revisionHistoryLimit: 1 })));
-      await reach(session, webDaemonSet, { numberAvailable: 1 });
+      await untilStatus(session, webDaemonSet, { numberAvailable: 1 });
       await session.kubelet.holdTermination(true);
       await setImage(session, webDaemonSet, 'web:2');
       await session.snapshot('the old pod terminates');
@@ -48,7 +48,7 @@ export const daemonSetScenarios: readonly Scenario[] = [
       await setImage(session, webDaemonSet, 'unready');
       await session.snapshot('stuck');
       await session.kubectl('rollout undo daemonset/web');
-      await reach(session, webDaemonSet, { numberAvailable: 1 });
+      await untilStatus(session, webDaemonSet, { numberAvailable: 1 });
       await session.snapshot('undone');
       await session.kubectl('rollout history daemonset/web');
     },
@@ -74,7 +74,7 @@ export const daemonSetScenarios: readonly Scenario[] = [
       await setImage(session, webDaemonSet, 'web:2');
       await session.snapshot('waiting');
       await exitPod(session, 1);
-      await reach(session, webDaemonSet, { updatedNumberScheduled: 1, numberAvailable: 1 });
+      await untilStatus(session, webDaemonSet, { updatedNumberScheduled: 1, numberAvailable: 1 });
       await session.snapshot('a failed pod is replaced');
       await exitPod(session, 0);
       await session.snapshot('a succeeded pod is replaced');
@@ -103,7 +103,7 @@ export const daemonSetScenarios: readonly Scenario[] = [
       await session.kubelet.addNode('b');
       await startDaemonSet(session, { template: template('web:1', { nodeSelector: labels }) });
       await session.patch('nodes/b', { metadata: { labels }, spec: { unschedulable: true } });
-      await reach(session, webDaemonSet, { numberAvailable: 2 });
+      await untilStatus(session, webDaemonSet, { numberAvailable: 2 });
       await session.patch('nodes/a', taint('NoSchedule'));
       await session.settle();
       await setSpec(session, webDaemonSet, { revisionHistoryLimit: 5 });

@@ -2,18 +2,18 @@
 // The fake kubelet keeps a pod unready or pending if its image has that name.
 
 import type { Scenario, Session } from '../../contract.js';
-import { makeDeployment, labels, replicaSet, serviceAccount, template } from './manifests.js';
-import { untilCondition, untilCount, makeReady, reach, runningPod, setImage, setSpec } from './steps.js';
+import { makeDeployment, labels, makeReplicaSet, serviceAccount, template } from './manifests.js';
+import { untilCondition, untilCount, makeReady, untilStatus, waitForRunningPod, setImage, setSpec } from './steps.js';
 
 const webDeployment = 'deployments/web';
-const rolling = (maxSurge: number | string, maxUnavailable: number | string) => ({
+const rollingUpdateSpec = (maxSurge: number | string, maxUnavailable: number | string) => ({
   strategy: { rollingUpdate: { maxSurge, maxUnavailable } },
 });
 
 async function startDeployment(session: Session, replicas: number, spec: object = {}): Promise<void> {
   await session.create(makeDeployment({ replicas, template: template('unready:1'), ...spec }));
   await makeReady(session, replicas);
-  await reach(session, webDeployment, { availableReplicas: replicas });
+  await untilStatus(session, webDeployment, { availableReplicas: replicas });
 }
 
 export const deploymentScenarios: readonly Scenario[] = [
@@ -22,7 +22,7 @@ export const deploymentScenarios: readonly Scenario[] = [
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
       await session.create(makeDeployment({ replicas: 2, template: template('unready') }));
-      await reach(session, webDeployment, { replicas: 2 });
+      await untilStatus(session, webDeployment, { replicas: 2 });
       await session.snapshot('unready');
       await makeReady(session, 2);
       await session.snapshot('ready');
@@ -55,7 +55,7 @@ export const deploymentScenarios: readonly Scenario[] = [
       // Under load, Kubernetes sometimes keeps the reason NewReplicaSetCreated until the rollout progresses
       // further.
       await session.snapshot('begun', {
-        random: ['Deployment.status.conditions.reason', 'Deployment.status.conditions.message'],
+        nondeterministic: ['Deployment.status.conditions.reason', 'Deployment.status.conditions.message'],
       });
       await makeReady(session);
       await session.snapshot('one replaced');
@@ -68,7 +68,7 @@ export const deploymentScenarios: readonly Scenario[] = [
     name: 'deployment-no-surge',
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
-      await startDeployment(session, 2, rolling(0, 1));
+      await startDeployment(session, 2, rollingUpdateSpec(0, 1));
       await setImage(session, webDeployment, 'unready:2');
       await session.snapshot('begun');
       await makeReady(session, 2);
@@ -79,10 +79,10 @@ export const deploymentScenarios: readonly Scenario[] = [
     name: 'deployment-percentages',
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
-      await startDeployment(session, 4, rolling('30%', '30%'));
+      await startDeployment(session, 4, rollingUpdateSpec('30%', '30%'));
       await setImage(session, webDeployment, 'unready:2');
       await session.snapshot('begun');
-      await setSpec(session, webDeployment, rolling('100%', 0));
+      await setSpec(session, webDeployment, rollingUpdateSpec('100%', 0));
       await session.snapshot('more surge');
       await makeReady(session, 4);
       await session.snapshot('complete');
@@ -170,7 +170,7 @@ export const deploymentScenarios: readonly Scenario[] = [
     name: 'deployment-proportional',
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
-      await startDeployment(session, 5, rolling(2, 1));
+      await startDeployment(session, 5, rollingUpdateSpec(2, 1));
       await setImage(session, webDeployment, 'pending');
       await session.snapshot('stuck');
       await setSpec(session, webDeployment, { replicas: 8 });
@@ -215,7 +215,7 @@ export const deploymentScenarios: readonly Scenario[] = [
       await setSpec(session, webDeployment, { minReadySeconds: 500 });
       await session.snapshot('ready, but not available');
       await setSpec(session, webDeployment, { minReadySeconds: 2 });
-      await reach(session, webDeployment, { availableReplicas: 1 });
+      await untilStatus(session, webDeployment, { availableReplicas: 1 });
       await session.snapshot('available');
     },
   },
@@ -235,12 +235,12 @@ export const deploymentScenarios: readonly Scenario[] = [
     name: 'deployment-adoption',
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
-      await session.create(replicaSet({}, { name: 'manual', labels }));
-      await reach(session, 'replicasets/manual', { availableReplicas: 1 });
+      await session.create(makeReplicaSet({}, { name: 'manual', labels }));
+      await untilStatus(session, 'replicasets/manual', { availableReplicas: 1 });
       await session.create(makeDeployment());
       await session.snapshot('adopted as the current set');
       await session.create(
-        replicaSet({ replicas: 0, template: template('web:0') }, { name: 'older', labels }),
+        makeReplicaSet({ replicas: 0, template: template('web:0') }, { name: 'older', labels }),
       );
       await session.snapshot('adopted as an old set');
       await session.patch('replicasets/older', { metadata: { labels: null } });
@@ -253,7 +253,7 @@ export const deploymentScenarios: readonly Scenario[] = [
     run: async (session) => {
       await startDeployment(session, 1);
       const replicaSetTarget = `replicasets/${(await session.list('replicasets'))[0]?.metadata.name}`;
-      await session.kubelet.setPod(await runningPod(session), 'unready');
+      await session.kubelet.setPod(await waitForRunningPod(session), 'unready');
       await session.snapshot('a pod is unready');
       await session.delete(replicaSetTarget);
       await makeReady(session);

@@ -2,7 +2,7 @@
 
 import type { Scenario, Session } from '../../contract.js';
 import { makeJob, makeJobTemplate, labels, makePod } from './manifests.js';
-import { untilCondition, untilCount, exitPod, reach, runningPod, setSpec } from './steps.js';
+import { untilCondition, untilCount, exitPod, untilStatus, waitForRunningPod, setSpec } from './steps.js';
 
 const webJob = 'jobs/web';
 const indexedSpec = (podCount: number) => ({ completionMode: 'Indexed', completions: podCount, parallelism: podCount });
@@ -13,7 +13,7 @@ const exitCodeRule = (code: number, action: string) => ({
 
 async function startJob(session: Session, readyCount: number, spec: object = {}): Promise<void> {
   await session.create(makeJob(spec));
-  await reach(session, webJob, { ready: readyCount });
+  await untilStatus(session, webJob, { ready: readyCount });
 }
 
 export const jobScenarios: readonly Scenario[] = [
@@ -24,7 +24,7 @@ export const jobScenarios: readonly Scenario[] = [
       await startJob(session, 2, { completions: 3, parallelism: 2 });
       await session.snapshot('running');
       await exitPod(session, 0);
-      await reach(session, webJob, { succeeded: 1, ready: 2 });
+      await untilStatus(session, webJob, { succeeded: 1, ready: 2 });
       await session.snapshot('one done');
       await exitPod(session, 0);
       await exitPod(session, 0);
@@ -39,7 +39,7 @@ export const jobScenarios: readonly Scenario[] = [
     run: async (session) => {
       await startJob(session, 2, { parallelism: 2 });
       await exitPod(session, 0);
-      await reach(session, webJob, { succeeded: 1 });
+      await untilStatus(session, webJob, { succeeded: 1 });
       await setSpec(session, webJob, { parallelism: 0 });
       await session.snapshot('the other pod runs on');
       await exitPod(session, 1);
@@ -53,7 +53,7 @@ export const jobScenarios: readonly Scenario[] = [
     run: async (session) => {
       await startJob(session, 1, { backoffLimit: 1 });
       await exitPod(session, 1);
-      await reach(session, webJob, { failed: 1 });
+      await untilStatus(session, webJob, { failed: 1 });
       await session.snapshot('waiting');
       await exitPod(session, 1);
       await untilCondition(session, webJob, 'Failed');
@@ -69,8 +69,8 @@ export const jobScenarios: readonly Scenario[] = [
         template: makeJobTemplate('web:1', { restartPolicy: 'OnFailure' }),
       });
       await session.kubelet.holdTermination(true);
-      await session.kubelet.setPod(await runningPod(session), 'unready', { restarts: 2 });
-      await reach(session, webJob, { failed: 1, terminating: 1 });
+      await session.kubelet.setPod(await waitForRunningPod(session), 'unready', { restarts: 2 });
+      await untilStatus(session, webJob, { failed: 1, terminating: 1 });
       await session.snapshot('failing');
       await session.kubelet.holdTermination(false);
       await untilCondition(session, webJob, 'Failed');
@@ -98,10 +98,10 @@ export const jobScenarios: readonly Scenario[] = [
       await startJob(session, 4, indexedSpec(4));
       await exitPod(session, 0, 0);
       await exitPod(session, 0, 3);
-      await reach(session, webJob, { succeeded: 2 });
+      await untilStatus(session, webJob, { succeeded: 2 });
       await session.snapshot('two done');
       await setSpec(session, webJob, indexedSpec(2));
-      await reach(session, webJob, { active: 1, terminating: 0 });
+      await untilStatus(session, webJob, { active: 1, terminating: 0 });
       await session.snapshot('shrunk');
       await exitPod(session, 0, 1);
       await untilCondition(session, webJob, 'Complete');
@@ -119,9 +119,9 @@ export const jobScenarios: readonly Scenario[] = [
       });
       await exitPod(session, 1, 0);
       await exitPod(session, 7, 1);
-      await reach(session, webJob, { ready: 0 });
+      await untilStatus(session, webJob, { ready: 0 });
       await session.snapshot('failed pods keep their finalizers');
-      await reach(session, webJob, { ready: 2, failed: 1 });
+      await untilStatus(session, webJob, { ready: 2, failed: 1 });
       await session.snapshot('replaced');
       await exitPod(session, 1, 0);
       await exitPod(session, 0, 1);
@@ -140,7 +140,7 @@ export const jobScenarios: readonly Scenario[] = [
         podFailurePolicy: { rules: [exitCodeRule(3, 'FailIndex')] },
       });
       await exitPod(session, 3, 1);
-      await reach(session, webJob, { failed: 1 });
+      await untilStatus(session, webJob, { failed: 1 });
       await session.snapshot('one index has failed');
       await exitPod(session, 3, 2);
       await untilCondition(session, webJob, 'Failed');
@@ -156,7 +156,7 @@ export const jobScenarios: readonly Scenario[] = [
         podFailurePolicy: { rules: [exitCodeRule(7, 'Ignore'), exitCodeRule(42, 'FailJob')] },
       });
       await exitPod(session, 7);
-      await reach(session, webJob, { ready: 0 });
+      await untilStatus(session, webJob, { ready: 0 });
       await session.snapshot('an ignored failure delays the next pod');
       await exitPod(session, 42);
       await untilCondition(session, webJob, 'Failed');
@@ -189,10 +189,10 @@ export const jobScenarios: readonly Scenario[] = [
       await session.snapshot('born suspended');
       await session.kubectl('describe job web');
       await setSpec(session, webJob, { suspend: false });
-      await reach(session, webJob, { ready: 2 });
+      await untilStatus(session, webJob, { ready: 2 });
       await session.snapshot('resumed');
       await setSpec(session, webJob, { suspend: true });
-      await reach(session, webJob, { active: 0, terminating: 0 });
+      await untilStatus(session, webJob, { active: 0, terminating: 0 });
       await session.snapshot('suspended');
     },
   },
@@ -202,10 +202,10 @@ export const jobScenarios: readonly Scenario[] = [
     run: async (session) => {
       await startJob(session, 1);
       await session.kubelet.holdTermination(true);
-      await session.delete(`pods/${await runningPod(session)}`);
-      await reach(session, webJob, { terminating: 1, failed: 1 });
+      await session.delete(`pods/${await waitForRunningPod(session)}`);
+      await untilStatus(session, webJob, { terminating: 1, failed: 1 });
       await session.snapshot('counted as failed');
-      await reach(session, webJob, { ready: 1 });
+      await untilStatus(session, webJob, { ready: 1 });
       await session.snapshot('replaced while it terminates');
     },
   },
@@ -215,9 +215,9 @@ export const jobScenarios: readonly Scenario[] = [
     run: async (session) => {
       await startJob(session, 1, { podReplacementPolicy: 'Failed' });
       await session.kubelet.holdTermination(true);
-      const name = await runningPod(session);
+      const name = await waitForRunningPod(session);
       await session.delete(`pods/${name}`);
-      await reach(session, webJob, { terminating: 1 });
+      await untilStatus(session, webJob, { terminating: 1 });
       await session.snapshot('not counted yet');
       await session.kubelet.setPod(name, 'succeeded');
       await untilCondition(session, webJob, 'Complete');
@@ -233,7 +233,7 @@ export const jobScenarios: readonly Scenario[] = [
       await session.snapshot('an adopted pod is tracked');
       await session.patch('pods/stray', { metadata: { labels: null } });
       await untilCount(session, 'pods', 2);
-      await reach(session, webJob, { ready: 1 });
+      await untilStatus(session, webJob, { ready: 1 });
       await session.delete(webJob);
       await untilCount(session, 'jobs', 0);
       await session.snapshot('released pods and orphans are not');
@@ -285,7 +285,7 @@ export const jobScenarios: readonly Scenario[] = [
       await startJob(session, 1);
       await session.kubelet.holdTermination(true);
       await session.delete(webJob, { propagationPolicy: 'Foreground' });
-      await reach(session, webJob, { terminating: 1 });
+      await untilStatus(session, webJob, { terminating: 1 });
       // Record only the finalizers. The Job status depends on a race: the pod counts as failed only if it is
       // deleted before its finalizer is removed.
       session.record(

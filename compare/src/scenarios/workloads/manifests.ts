@@ -20,12 +20,12 @@ function manifestBuilder(apiVersion: string, kind: string, defaults: object) {
   });
 }
 
-const replicated = { selector, template: template() };
-export const makeDeployment = manifestBuilder('apps/v1', 'Deployment', replicated);
-export const replicaSet = manifestBuilder('apps/v1', 'ReplicaSet', replicated);
-export const replicationController = manifestBuilder('v1', 'ReplicationController', { template: template() });
-export const statefulSet = manifestBuilder('apps/v1', 'StatefulSet', { ...replicated, serviceName: 'web' });
-export const makeDaemonSet = manifestBuilder('apps/v1', 'DaemonSet', replicated);
+const selectorAndTemplate = { selector, template: template() };
+export const makeDeployment = manifestBuilder('apps/v1', 'Deployment', selectorAndTemplate);
+export const makeReplicaSet = manifestBuilder('apps/v1', 'ReplicaSet', selectorAndTemplate);
+export const makeReplicationController = manifestBuilder('v1', 'ReplicationController', { template: template() });
+export const statefulSet = manifestBuilder('apps/v1', 'StatefulSet', { ...selectorAndTemplate, serviceName: 'web' });
+export const makeDaemonSet = manifestBuilder('apps/v1', 'DaemonSet', selectorAndTemplate);
 export const makeJob = manifestBuilder('batch/v1', 'Job', { template: makeJobTemplate() });
 export const makeBudget = manifestBuilder('policy/v1', 'PodDisruptionBudget', { selector });
 /** The schedule is yearly, so the CronJob creates a Job only when a scenario backdates its last run. */

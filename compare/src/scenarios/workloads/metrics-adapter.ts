@@ -15,7 +15,7 @@ const metricsApis = [
  * Each metric has a fixed value. Only the first two pods of a workload have metrics, so that scenarios can
  * test missing metrics.
  */
-async function respond(session: Session, { pathname, searchParams }: URL): Promise<object | undefined> {
+async function buildResponse(session: Session, { pathname, searchParams }: URL): Promise<object | undefined> {
   const [, , group, version, ...resourceSegments] = pathname.split('/');
   const kind = metricsApis.find((api) => api.group === group)?.kind;
   if (kind === undefined) return undefined;
@@ -39,7 +39,7 @@ async function respond(session: Session, { pathname, searchParams }: URL): Promi
 /** Serves the three metrics APIs on the loopback interface while `use` runs. */
 export async function withMetrics(session: Session, use: () => Promise<void>): Promise<void> {
   const server = await serve(await createCa('metrics'), async (_body, response, request) => {
-    const body = await respond(session, new URL(request.url ?? '', 'https://metrics'));
+    const body = await buildResponse(session, new URL(request.url ?? '', 'https://metrics'));
     send(response, body, body === undefined ? 404 : 200);
   });
   const service = { namespace: session.namespace, name: 'metrics', port: server.port };

@@ -2,8 +2,8 @@
 // are compared. The fake kubelet keeps a pod unready or pending if its image has that name.
 
 import type { Scenario } from '../../contract.js';
-import { labels, makePod, replicaSet, replicationController, template } from './manifests.js';
-import { untilCondition, untilCount, exitPod, reach, runningPod, setSpec } from './steps.js';
+import { labels, makePod, makeReplicaSet, makeReplicationController, template } from './manifests.js';
+import { untilCondition, untilCount, exitPod, untilStatus, waitForRunningPod, setSpec } from './steps.js';
 
 const webReplicaSet = 'replicasets/web';
 
@@ -12,12 +12,12 @@ export const replicaSetScenarios: readonly Scenario[] = [
     name: 'replicaset-replace',
     covers: ['replicaset'],
     run: async (session) => {
-      await session.create(replicaSet());
+      await session.create(makeReplicaSet());
       await exitPod(session, 1);
       await untilCount(session, 'pods', 2);
       await session.snapshot('a failed pod stays');
       await session.kubelet.holdTermination(true);
-      await session.delete(`pods/${await runningPod(session)}`);
+      await session.delete(`pods/${await waitForRunningPod(session)}`);
       await session.snapshot('a terminating pod is replaced');
       await session.kubectl('describe replicaset web');
     },
@@ -29,7 +29,7 @@ export const replicaSetScenarios: readonly Scenario[] = [
       await session.create(makePod('stray'), makePod('ended', 'succeeded'));
       await session.settle();
       await session.create(
-        replicaSet({ template: { ...template(), metadata: { labels: { ...labels, tier: 'a' } } } }),
+        makeReplicaSet({ template: { ...template(), metadata: { labels: { ...labels, tier: 'a' } } } }),
       );
       await session.snapshot('adopted');
       await session.patch('pods/stray', { metadata: { labels: { app: 'debug' } } });
@@ -53,7 +53,7 @@ export const replicaSetScenarios: readonly Scenario[] = [
       );
       await session.settle();
       await session.kubelet.setPod('crashing', 'unready', { restarts: 3 });
-      await session.create(replicaSet({ replicas: 6 }));
+      await session.create(makeReplicaSet({ replicas: 6 }));
       for (const replicas of [5, 4, 3, 2, 1]) {
         await setSpec(session, webReplicaSet, { replicas });
         await untilCount(session, 'pods', replicas);
@@ -70,9 +70,9 @@ export const replicaSetScenarios: readonly Scenario[] = [
     covers: ['replicaset'],
     run: async (session) => {
       await session.create(
-        replicaSet({ replicas: 28, template: template('web:1', { schedulerName: 'none' }) }),
+        makeReplicaSet({ replicas: 28, template: template('web:1', { schedulerName: 'none' }) }),
       );
-      await reach(session, webReplicaSet, { replicas: 28 });
+      await untilStatus(session, webReplicaSet, { replicas: 28 });
       await session.snapshot('combined and limited');
       await setSpec(session, webReplicaSet, {
         replicas: 29,
@@ -86,8 +86,8 @@ export const replicaSetScenarios: readonly Scenario[] = [
     name: 'rc-life',
     covers: ['replicationcontroller'],
     run: async (session) => {
-      await session.create(replicationController({ replicas: 2 }));
-      await reach(session, 'replicationcontrollers/web', { availableReplicas: 2 });
+      await session.create(makeReplicationController({ replicas: 2 }));
+      await untilStatus(session, 'replicationcontrollers/web', { availableReplicas: 2 });
       await session.snapshot('ready');
       await session.kubectl('get rc -o wide');
       await session.kubectl('scale rc web --replicas=3');
@@ -95,7 +95,7 @@ export const replicaSetScenarios: readonly Scenario[] = [
       await session.delete('replicationcontrollers/web');
       await untilCount(session, 'replicationcontrollers', 0);
       await session.snapshot('the pods are orphans');
-      await session.create(replicationController({ replicas: 0 }));
+      await session.create(makeReplicationController({ replicas: 0 }));
       await untilCount(session, 'pods', 0);
       await session.snapshot('adopted and deleted');
     },

@@ -3,10 +3,10 @@
 
 import type { Scenario, Session } from '../../contract.js';
 import { makePod, serviceAccount, statefulSet, template } from './manifests.js';
-import { untilCount, makeReady, reach, setImage, setSpec } from './steps.js';
+import { untilCount, makeReady, untilStatus, setImage, setSpec } from './steps.js';
 
 const webStatefulSet = 'statefulsets/web';
-const parallel = { podManagementPolicy: 'Parallel' };
+const parallelPolicy = { podManagementPolicy: 'Parallel' };
 /** The pods set nodeName to bypass the scheduler, so that they run although their PVCs stay unbound. */
 const specWithPvcs = {
   template: template('web:1', { nodeName: 'node-0', volumes: [{ name: 'cache', emptyDir: {} }] }),
@@ -22,11 +22,11 @@ const specWithPvcs = {
   ],
 };
 /** FailedBinding Events are not compared, because they repeat periodically and their count varies. */
-const ignoreFailedBinding = { random: ['Event:FailedBinding'] };
+const ignoreFailedBinding = { nondeterministic: ['Event:FailedBinding'] };
 
 async function startStatefulSet(session: Session, replicas: number, spec: object = {}): Promise<void> {
   await session.create(statefulSet({ replicas, ...spec }));
-  await reach(session, webStatefulSet, { availableReplicas: replicas });
+  await untilStatus(session, webStatefulSet, { availableReplicas: replicas });
 }
 
 export const statefulSetScenarios: readonly Scenario[] = [
@@ -52,13 +52,13 @@ export const statefulSetScenarios: readonly Scenario[] = [
     name: 'statefulset-parallel',
     covers: ['statefulset'],
     run: async (session) => {
-      await startStatefulSet(session, 3, { ...parallel, ordinals: { start: 5 } });
+      await startStatefulSet(session, 3, { ...parallelPolicy, ordinals: { start: 5 } });
       await setSpec(session, webStatefulSet, { ordinals: { start: 6 } });
       await session.snapshot('shifted');
       await setImage(session, webStatefulSet, 'unready');
       await session.snapshot('updates are still ordered');
       await setImage(session, webStatefulSet, 'web:3');
-      await reach(session, webStatefulSet, { updatedReplicas: 3, readyReplicas: 3 });
+      await untilStatus(session, webStatefulSet, { updatedReplicas: 3, readyReplicas: 3 });
       await session.snapshot('repaired');
     },
   },
@@ -72,7 +72,7 @@ export const statefulSetScenarios: readonly Scenario[] = [
       await session.snapshot('a canary');
       await session.kubectl('rollout status statefulset/web');
       await setSpec(session, webStatefulSet, { updateStrategy: { rollingUpdate: { partition: 0 } } });
-      await reach(session, webStatefulSet, { currentReplicas: 3 });
+      await untilStatus(session, webStatefulSet, { currentReplicas: 3 });
       await session.snapshot('complete');
     },
   },
@@ -86,7 +86,7 @@ export const statefulSetScenarios: readonly Scenario[] = [
       await session.kubectl('rollout undo statefulset/web');
       await session.snapshot('an undo does not replace the pod');
       await session.delete('pods/web-1');
-      await reach(session, webStatefulSet, { readyReplicas: 2 });
+      await untilStatus(session, webStatefulSet, { readyReplicas: 2 });
       await session.snapshot('repaired');
       await session.kubectl('rollout history statefulset/web');
     },
@@ -99,7 +99,7 @@ export const statefulSetScenarios: readonly Scenario[] = [
       await setImage(session, webStatefulSet, 'web:2');
       await session.snapshot('waiting');
       await session.delete('pods/web-0');
-      await reach(session, webStatefulSet, { updatedReplicas: 1, readyReplicas: 1 });
+      await untilStatus(session, webStatefulSet, { updatedReplicas: 1, readyReplicas: 1 });
       await session.snapshot('replaced');
     },
   },
@@ -142,7 +142,7 @@ export const statefulSetScenarios: readonly Scenario[] = [
       await session.snapshot('adopted without a rollout');
       await session.kubelet.holdTermination(true);
       await session.delete(webStatefulSet, { propagationPolicy: 'Foreground' });
-      await reach(session, webStatefulSet, { replicas: 2, updatedReplicas: 0 });
+      await untilStatus(session, webStatefulSet, { replicas: 2, updatedReplicas: 0 });
     },
   },
   {
@@ -188,7 +188,7 @@ export const statefulSetScenarios: readonly Scenario[] = [
       );
       await session.snapshot('refused');
       await session.create(serviceAccount('late'));
-      await reach(session, webStatefulSet, { readyReplicas: 1 });
+      await untilStatus(session, webStatefulSet, { readyReplicas: 1 });
       await session.snapshot('not available yet');
     },
   },

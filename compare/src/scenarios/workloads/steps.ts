@@ -7,7 +7,7 @@ import type { PodState, Session } from '../../contract.js';
 /**
  * Waits until the controller has seen the spec, and the status has these values. An absent field counts as 0.
  */
-export async function reach(
+export async function untilStatus(
   session: Session,
   target: string,
   expectedStatus: Readonly<Record<string, number | string>>,
@@ -52,7 +52,7 @@ export async function setImage(session: Session, target: string, image: string):
   await session.settle();
 }
 
-async function runningPods(session: Session, selector?: string): Promise<Pod[]> {
+async function listRunningPods(session: Session, selector?: string): Promise<Pod[]> {
   const pods = await session.list<Pod>('pods', selector);
   return pods.filter(
     ({ metadata, status }) => metadata.deletionTimestamp === undefined && status?.phase === 'Running',
@@ -60,22 +60,22 @@ async function runningPods(session: Session, selector?: string): Promise<Pod[]> 
 }
 
 /** Waits for a running pod, and returns the name of the oldest. */
-export async function runningPod(session: Session, selector?: string): Promise<string> {
-  await session.until('a pod runs', async () => (await runningPods(session, selector)).length > 0);
-  return (await runningPods(session, selector))[0]?.metadata.name ?? 'none';
+export async function waitForRunningPod(session: Session, selector?: string): Promise<string> {
+  await session.until('a pod runs', async () => (await listRunningPods(session, selector)).length > 0);
+  return (await listRunningPods(session, selector))[0]?.metadata.name ?? 'none';
 }
 
 /** Makes the oldest running pod exit. For an Indexed Job, `index` selects the pod by its completion index. */
 export async function exitPod(session: Session, exitCode: number, index?: number): Promise<void> {
   const selector = index === undefined ? undefined : `batch.kubernetes.io/job-completion-index=${index}`;
   const state: PodState = exitCode === 0 ? 'succeeded' : 'failed';
-  await session.kubelet.setPod(await runningPod(session, selector), state, { exitCode });
+  await session.kubelet.setPod(await waitForRunningPod(session, selector), state, { exitCode });
 }
 
 /** Makes unready pods ready, one at a time, so that a rollout has the same steps in every run. */
 export async function makeReady(session: Session, podCount = 1): Promise<void> {
   const unready = async () =>
-    (await runningPods(session)).find(({ status }) => status?.containerStatuses?.[0]?.ready !== true);
+    (await listRunningPods(session)).find(({ status }) => status?.containerStatuses?.[0]?.ready !== true);
   for (let readyCount = 0; readyCount < podCount; readyCount += 1) {
     await session.until('a pod is unready', unready);
     await session.settle();

@@ -17,7 +17,7 @@ import {
 import { webhooksValidator } from '../validate/extension/webhooks.js';
 import type { BuiltInKind } from './contract.js';
 
-function paramKind({ spec }: ValidatingAdmissionPolicy | MutatingAdmissionPolicy): string {
+function paramKindOf({ spec }: ValidatingAdmissionPolicy | MutatingAdmissionPolicy): string {
   const { apiVersion, kind } = spec?.paramKind ?? {};
   return kind === undefined ? unset : `${apiVersion ?? ''}/${kind}`;
 }
@@ -36,7 +36,7 @@ export const mutatingAdmissionPolicy: BuiltInKind = {
   columns: [
     nameColumn,
     column<MutatingAdmissionPolicy>('Mutations', countMutations, integerType),
-    column<MutatingAdmissionPolicy>('ParamKind', paramKind),
+    column<MutatingAdmissionPolicy>('ParamKind', paramKindOf),
     ageColumn,
   ],
 };
@@ -92,7 +92,7 @@ export const validatingAdmissionPolicy: BuiltInKind = {
   columns: [
     nameColumn,
     column<ValidatingAdmissionPolicy>('Validations', ({ spec }) => (spec?.validations ?? []).length, integerType),
-    column<ValidatingAdmissionPolicy>('ParamKind', paramKind),
+    column<ValidatingAdmissionPolicy>('ParamKind', paramKindOf),
     ageColumn,
   ],
 };

@@ -23,7 +23,7 @@ export const flowSchema: BuiltInKind = {
   ],
 };
 
-function queuing(field: 'queues' | 'handSize' | 'queueLengthLimit') {
+function queuingCell(field: 'queues' | 'handSize' | 'queueLengthLimit') {
   return ({ spec }: PriorityLevelConfiguration) => spec?.limited?.limitResponse?.queuing?.[field] ?? noneText;
 }
 
@@ -39,9 +39,9 @@ export const priorityLevelConfiguration: BuiltInKind = {
       'NominalConcurrencyShares',
       ({ spec }) => spec?.limited?.nominalConcurrencyShares ?? noneText,
     ),
-    column<PriorityLevelConfiguration>('Queues', queuing('queues')),
-    column<PriorityLevelConfiguration>('HandSize', queuing('handSize')),
-    column<PriorityLevelConfiguration>('QueueLengthLimit', queuing('queueLengthLimit')),
+    column<PriorityLevelConfiguration>('Queues', queuingCell('queues')),
+    column<PriorityLevelConfiguration>('HandSize', queuingCell('handSize')),
+    column<PriorityLevelConfiguration>('QueueLengthLimit', queuingCell('queueLengthLimit')),
     ageColumn,
   ],
 };

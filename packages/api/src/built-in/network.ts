@@ -5,7 +5,7 @@ import { ageColumn, column, nameColumn, noneText, selectorText } from '../printi
 import { ingressClassValidator, ingressValidator } from '../validate/network/ingress.js';
 import { networkPolicyValidator } from '../validate/network/policy.js';
 import { ipAddressValidator, serviceCidrValidator } from '../validate/network/ranges.js';
-import { ingressWarner, policyWarner } from '../warnings/network.js';
+import { ingressWarner, networkPolicyWarner } from '../warnings/network.js';
 import type { BuiltInKind } from './contract.js';
 
 const shownHostsMax = 3;
@@ -64,7 +64,7 @@ export const networkPolicy: BuiltInKind = {
   shortNames: ['netpol'],
   hasGeneration: true,
   validator: networkPolicyValidator,
-  warner: policyWarner,
+  warner: networkPolicyWarner,
   columns: [
     nameColumn,
     column<NetworkPolicy>('Pod-Selector', ({ spec }) => selectorText(spec?.podSelector)),

@@ -196,10 +196,10 @@ class Checker {
     const argTypes = args.map((arg) => this.typeOf(arg));
     if (target === undefined) return this.#resolveOverload(expr, name.replace(/^\./, ''), argTypes, false);
     // `a.b.c()` calls the function a.b.c if it exists, and otherwise the member function c of a.b.
-    const qualified = qualifiedName(target);
-    if (qualified !== undefined && functions.has(`${qualified}.${name}`)) {
-      this.resolvedNames.set(expr, `${qualified}.${name}`);
-      return this.#resolveOverload(expr, `${qualified}.${name}`, argTypes, false);
+    const qualifiedTarget = qualifiedName(target);
+    if (qualifiedTarget !== undefined && functions.has(`${qualifiedTarget}.${name}`)) {
+      this.resolvedNames.set(expr, `${qualifiedTarget}.${name}`);
+      return this.#resolveOverload(expr, `${qualifiedTarget}.${name}`, argTypes, false);
     }
     return this.#resolveOverload(expr, name, [this.typeOf(target), ...argTypes], true);
   }
@@ -269,15 +269,15 @@ class Checker {
     const [firstType, secondType] = this.#loopVariableTypes(fold.range.at, range, fold.variable2 !== undefined);
     this.#locals.push([fold.variable, firstType]);
     if (fold.variable2 !== undefined) this.#locals.push([fold.variable2, secondType]);
-    this.#require(fold.condition, types.bool);
-    this.#require(fold.step, accumulator);
+    this.#expectType(fold.condition, types.bool);
+    this.#expectType(fold.step, accumulator);
     this.#locals.length -= fold.variable2 === undefined ? 1 : 2;
     const result = this.typeOf(fold.result);
     this.#locals.length -= 1;
     return this.bindings.resolve(result);
   }
 
-  #require(expr: Expr, expected: Type): void {
+  #expectType(expr: Expr, expected: Type): void {
     const actualType = this.typeOf(expr);
     if (!this.bindings.tryAssign([expected], [actualType])) this.#reportMismatch(expr.at, expected, actualType);
   }

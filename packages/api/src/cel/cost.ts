@@ -51,9 +51,9 @@ export interface CostRule {
 }
 
 /** Reading a character costs 0.1. A regex match multiplies that cost by 0.25 per pattern character. */
-const perCharacter = 0.1;
-const perPattern = 0.25;
-const readCost = (size: number) => Math.ceil(size * perCharacter);
+const costPerCharacter = 0.1;
+const costPerPatternCharacter = 0.25;
+const readCost = (size: number) => Math.ceil(size * costPerCharacter);
 const sizeAt = (args: readonly Operand[], index: number) => args[index]?.size ?? unknownSize;
 const valueSizeAt = (args: readonly Value[], index: number) => sizeOf(args[index] ?? null);
 
@@ -66,11 +66,11 @@ export const constantCost = (units: number): CostRule => ({
  * The rule for functions that scan or copy a string. `passCount` is the number of passes over the string. Set
  * `keepsSize` if the result is about as long as the first argument.
  */
-export function readingCost(passCount = 1, keepsSize = false): CostRule {
+export function stringScanCost(passCount = 1, keepsSize = false): CostRule {
   return {
-    actual: (args) => Math.ceil(valueSizeAt(args, 0) * passCount * perCharacter),
+    actual: (args) => Math.ceil(valueSizeAt(args, 0) * passCount * costPerCharacter),
     estimate: (args) => ({
-      cost: scaled(sizeAt(args, 0), passCount * perCharacter),
+      cost: scaled(sizeAt(args, 0), passCount * costPerCharacter),
       ...(keepsSize ? { size: sizeAt(args, 0) } : {}),
     }),
   };
@@ -87,17 +87,17 @@ export const parsingCost: CostRule = {
 
 export const prefixCost: CostRule = {
   actual: (args) => readCost(valueSizeAt(args, 0)),
-  estimate: (args) => ({ cost: scaled(sizeAt(args, 1), perCharacter) }),
+  estimate: (args) => ({ cost: scaled(sizeAt(args, 1), costPerCharacter) }),
 };
 
 export const containsCost: CostRule = {
   actual: (args) => readCost(valueSizeAt(args, 0)) * readCost(valueSizeAt(args, 1)),
   estimate: (args) => ({
-    cost: product(scaled(sizeAt(args, 0), perCharacter), scaled(sizeAt(args, 1), perCharacter)),
+    cost: product(scaled(sizeAt(args, 0), costPerCharacter), scaled(sizeAt(args, 1), costPerCharacter)),
   }),
 };
 
-const matchCost = (text: number, pattern: number) => readCost(text + 1) * Math.ceil(pattern * perPattern);
+const matchCost = (text: number, pattern: number) => readCost(text + 1) * Math.ceil(pattern * costPerPatternCharacter);
 
 /**
  * The rule for regex matching. Normally the second argument is the pattern. A function with a built-in
@@ -108,9 +108,9 @@ export function patternCost(patternSize?: (args: readonly Value[]) => number): C
     actual: (args) =>
       matchCost(valueSizeAt(args, patternSize ? 1 : 0), patternSize?.(args) ?? valueSizeAt(args, 1)),
     estimate: (args) => {
-      const text = scaled(sum(sizeAt(args, patternSize ? 1 : 0), exactRange(1)), perCharacter);
+      const text = scaled(sum(sizeAt(args, patternSize ? 1 : 0), exactRange(1)), costPerCharacter);
       const pattern = patternSize === undefined ? sizeAt(args, 1) : exactRange(60);
-      return { cost: product(text, scaled(pattern, perPattern)) };
+      return { cost: product(text, scaled(pattern, costPerPatternCharacter)) };
     },
   };
 }
@@ -129,7 +129,7 @@ export const comparisonCost: CostRule = {
     // Addresses and quantities have no size that a schema could limit.
     if (args.some(({ type }) => type.kind === 'opaque' && !isOptional(type))) return { cost: exactRange(1) };
     const max = Math.min(sizeAt(args, 0).max, sizeAt(args, 1).max);
-    return { cost: scaled({ min: max > 0 ? 1 : 0, max }, perCharacter) };
+    return { cost: scaled({ min: max > 0 ? 1 : 0, max }, costPerCharacter) };
   },
 };
 
@@ -147,7 +147,7 @@ export const concatenationCost: CostRule = {
   },
   estimate: (args) => {
     const size = sum(sizeAt(args, 0), sizeAt(args, 1));
-    return { cost: args[0]?.type.kind === 'list' ? exactRange(1) : scaled(size, perCharacter), size };
+    return { cost: args[0]?.type.kind === 'list' ? exactRange(1) : scaled(size, costPerCharacter), size };
   },
 };
 
@@ -160,7 +160,7 @@ export const membershipCost: CostRule = {
 function traversalCost(value: Value): number {
   visit(1);
   if (typeof value === 'string' || value instanceof Uint8Array)
-    return Math.floor(sizeOf(value) * perCharacter);
+    return Math.floor(sizeOf(value) * costPerCharacter);
   if (isList(value)) return value.reduce<number>((total, element) => total + traversalCost(element), 0);
   if (!(value instanceof MapValue)) return 1;
   let total = 0;
@@ -172,10 +172,10 @@ export const listCost: CostRule = {
   actual: ([list = null]) => traversalCost(list),
   estimate: (args) => {
     const [list] = args;
-    if (list?.type.kind !== 'list') return { cost: scaled(sizeAt(args, 0), perCharacter) };
+    if (list?.type.kind !== 'list') return { cost: scaled(sizeAt(args, 0), costPerCharacter) };
     const kind = list.type.params[0]?.kind;
     const isText = kind === 'string' || kind === 'bytes';
-    const itemCost = isText ? sum(exactRange(1), scaled(list.itemSize, perCharacter)) : exactRange(1);
+    const itemCost = isText ? sum(exactRange(1), scaled(list.itemSize, costPerCharacter)) : exactRange(1);
     return { cost: product(list.size, itemCost) };
   },
 };
@@ -189,21 +189,21 @@ export const pairwiseCost = (factor: number): CostRule => ({
 });
 
 export const joinCost: CostRule = {
-  actual: (_args, result) => Math.ceil(sizeOf(result) * 2 * perCharacter),
+  actual: (_args, result) => Math.ceil(sizeOf(result) * 2 * costPerCharacter),
   estimate: (args) => {
     const [list] = args;
     const count = sizeAt(args, 0);
     const separators = { min: Math.max(0, count.min - 1), max: Math.max(0, count.max - 1) };
     const itemsSize = product(count, list?.itemSize ?? unknownSize);
     const size = args.length < 2 ? itemsSize : sum(itemsSize, product(sizeAt(args, 1), separators));
-    return { cost: scaled(size, perCharacter), size };
+    return { cost: scaled(size, costPerCharacter), size };
   },
 };
 
 export const splitCost: CostRule = {
-  actual: (args) => Math.ceil(valueSizeAt(args, 0) * 2 * perCharacter),
+  actual: (args) => Math.ceil(valueSizeAt(args, 0) * 2 * costPerCharacter),
   estimate: (args) => ({
-    cost: scaled(sizeAt(args, 0), 2 * perCharacter),
+    cost: scaled(sizeAt(args, 0), 2 * costPerCharacter),
     size: { min: 0, max: sizeAt(args, 0).max },
   }),
 };
@@ -213,7 +213,7 @@ export const splitCost: CostRule = {
  * replacement has its maximum size.
  */
 export const replaceCost: CostRule = {
-  actual: (args) => Math.ceil(valueSizeAt(args, 0) * 2 * perCharacter),
+  actual: (args) => Math.ceil(valueSizeAt(args, 0) * 2 * costPerCharacter),
   estimate: (args) => {
     const [text, searchSize, to] = [sizeAt(args, 0), sizeAt(args, 1), sizeAt(args, 2)];
     const max =
@@ -232,7 +232,7 @@ export const replaceCost: CostRule = {
       min: saturate(min.count * to.min + min.kept),
       max: saturate(max.count * to.max + max.kept),
     };
-    return { cost: scaled(text, 2 * perCharacter), size };
+    return { cost: scaled(text, 2 * costPerCharacter), size };
   },
 };
 
@@ -242,7 +242,7 @@ export const encodingCost = (shrink: number, growthFactor: number): CostRule => 
   estimate: (args) => {
     const size = sizeAt(args, 0);
     return {
-      cost: scaled(size, perCharacter),
+      cost: scaled(size, costPerCharacter),
       size: { min: Math.floor(size.min / shrink), max: saturate(size.max * growthFactor) },
     };
   },

@@ -18,10 +18,10 @@ import { textLibrary } from './library/text.js';
 import { timeLibrary } from './library/time.js';
 import { urlLibrary } from './library/url.js';
 import { parse } from './parser.js';
-import { patchLibrary, patchType } from './patches.js';
+import { patchLibrary, resolvePatchType } from './patches.js';
 import { CompileError, type Expr, type Problem } from './syntax.js';
 import type { Type } from './types.js';
-import { EvaluationError, parseDuration, parseTimestamp, resetVisits, type Value } from './values.js';
+import { EvaluationError, parseDuration, parseTimestamp, resetVisitedValues, type Value } from './values.js';
 
 let allFunctions: Functions | undefined;
 
@@ -95,7 +95,7 @@ export class CelEnvironment {
     const checkedExpr = check(source, expr, {
       functions: hasPatches ? getFunctionsWithPatches() : getFunctions(),
       variables: new Map(Object.entries(variables)),
-      structOf: hasPatches ? patchType : () => undefined,
+      structOf: hasPatches ? resolvePatchType : () => undefined,
       allowsMixedTypes,
     });
     const problems = findLiteralProblems(expr);
@@ -138,7 +138,7 @@ export class CelProgram {
     { limit, budget = { remaining: limit } }: { readonly limit: number; readonly budget?: Budget },
   ): Value {
     const run = new Evaluation(variables, Math.min(limit, budget.remaining));
-    resetVisits();
+    resetVisitedValues();
     try {
       return this.#rootStep(run);
     } catch (error) {

@@ -1,11 +1,11 @@
 /** Reserved names of CEL (cel-spec, langdef). */
-const reserved = new Set(
+const reservedWords = new Set(
   'true false null in as break const continue else for function if import let loop package namespace return var void while'.split(
     ' ',
   ),
 );
 
-export const isReserved = (name: string): boolean => reserved.has(name);
+export const isReserved = (name: string): boolean => reservedWords.has(name);
 
 /**
  * Returns the name of a field in expressions, or undefined if no expression can refer to the field

@@ -22,7 +22,7 @@ export class SyntaxProblem extends Error implements Problem {
 
 const space = /(?:[\s\f]+|\/\/[^\n]*)+/y;
 const identifierPattern = /[A-Za-z_]\w*/y;
-const quoted = /`([\w.\-/ ]+)`/y;
+const quotedNamePattern = /`([\w.\-/ ]+)`/y;
 const numberPattern =
   /0[xX][0-9a-fA-F]+[uU]?|(?:\d+\.\d+(?:[eE][+-]?\d+)?|\.\d+(?:[eE][+-]?\d+)?|\d+[eE][+-]?\d+)|\d+[uU]?/y;
 const stringPattern = new RegExp(
@@ -77,7 +77,7 @@ function wordOrSymbol(consume: (pattern: RegExp) => RegExpExecArray | null, at: 
     if (value !== undefined) return { type: 'literal', text: name, at, value };
     return { type: name === 'in' ? 'symbol' : 'ident', text: name, at };
   }
-  const quotedName = consume(quoted);
+  const quotedName = consume(quotedNamePattern);
   if (quotedName !== null) return { type: 'quoted', text: quotedName[1] ?? '', at };
   const tokenMatch = consume(symbol);
   if (tokenMatch !== null) return { type: 'symbol', text: tokenMatch[0], at };
@@ -122,21 +122,21 @@ function decodeStringLiteral(prefix: string, body: string, at: number): Value {
   const isBytes = /b/i.test(prefix);
   if (/r/i.test(prefix)) return isBytes ? new Uint8Array(Buffer.from(body)) : body;
   const pieces: (string | number)[] = [];
-  const piece =
+  const piecePattern =
     /\\(?:x([0-9a-fA-F]{2})|X([0-9a-fA-F]{2})|u([0-9a-fA-F]{4})|U([0-9a-fA-F]{8})|([0-3][0-7]{2})|(.))|[^\\]+/gs;
-  for (const [whole, x, upperX, u, upperU, octal, simple] of body.matchAll(piece)) {
+  for (const [whole, x, upperX, u, upperU, octal, simple] of body.matchAll(piecePattern)) {
     const hexDigits = x ?? upperX ?? u ?? upperU;
-    const point =
+    const codePoint =
       hexDigits === undefined
         ? octal === undefined
           ? undefined
           : Number.parseInt(octal, 8)
         : Number.parseInt(hexDigits, 16);
-    if (point !== undefined) {
+    if (codePoint !== undefined) {
       const isByte = (u ?? upperU) === undefined;
-      if (!isByte && (isBytes || point > 0x10ffff || (point >= 0xd800 && point <= 0xdfff)))
+      if (!isByte && (isBytes || codePoint > 0x10ffff || (codePoint >= 0xd800 && codePoint <= 0xdfff)))
         throw new SyntaxProblem(at, 'Syntax error: invalid unicode code point');
-      pieces.push(isBytes ? point : String.fromCodePoint(point));
+      pieces.push(isBytes ? codePoint : String.fromCodePoint(codePoint));
     } else if (simple !== undefined) {
       const character = simpleEscapes[simple];
       if (character === undefined) throw new SyntaxProblem(at, 'Syntax error: unable to unescape string');

@@ -13,12 +13,12 @@ import {
 const sourceLengthMax = 100_000;
 const depthMax = 250;
 
-const reserved = new Set(
+const reservedWords = new Set(
   'as break const continue else for function if import let loop package namespace return var void while'.split(
     ' ',
   ),
 );
-const relations = new Set(['==', '!=', '<', '<=', '>', '>=', 'in']);
+const relationalOperators = new Set(['==', '!=', '<', '<=', '>', '>=', 'in']);
 const expectedTokens = `{'[', '{', '(', '.', '-', '!', 'true', 'false', 'null', NUM_FLOAT, NUM_INT, NUM_UINT, STRING, BYTES, IDENTIFIER}`;
 
 /** Parses a CEL expression and expands its macros. Throws CompileError. */
@@ -84,17 +84,17 @@ class Parser {
     this.#depth += 1;
     if (this.#depth > depthMax)
       throw new SyntaxProblem(this.#token.at, `expression recursion limit exceeded: ${depthMax}`);
-    const condition = this.#parseChain('||', '_||_', () => this.#parseChain('&&', '_&&_', () => this.#relation()));
-    const question = this.#accept('?');
-    if (question === undefined) {
+    const condition = this.#parseChain('||', '_||_', () => this.#parseChain('&&', '_&&_', () => this.#parseRelation()));
+    const questionMark = this.#accept('?');
+    if (questionMark === undefined) {
       this.#depth -= 1;
       return condition;
     }
-    const whenTrue = this.#parseChain('||', '_||_', () => this.#parseChain('&&', '_&&_', () => this.#relation()));
+    const whenTrue = this.#parseChain('||', '_||_', () => this.#parseChain('&&', '_&&_', () => this.#parseRelation()));
     this.#expect(':');
     const whenFalse = this.#parseExpr();
     this.#depth -= 1;
-    return callNode(question.at, '_?_:_', condition, whenTrue, whenFalse);
+    return callNode(questionMark.at, '_?_:_', condition, whenTrue, whenFalse);
   }
 
   /** Long chains become balanced trees, so that they are no deeper than necessary. */
@@ -114,9 +114,9 @@ class Parser {
     return buildBalancedTree(0, terms.length - 1);
   }
 
-  #relation(): Expr {
+  #parseRelation(): Expr {
     let left = this.#sum();
-    while (this.#token.type === 'symbol' && relations.has(this.#token.text)) {
+    while (this.#token.type === 'symbol' && relationalOperators.has(this.#token.text)) {
       const { text, at } = this.#take();
       left = callNode(at, text === 'in' ? '@in' : `_${text}_`, left, this.#sum());
     }
@@ -138,7 +138,7 @@ class Parser {
 
   #unary(): Expr {
     const firstToken = this.#token;
-    if (!this.#isAtSymbol('!') && !this.#isAtSymbol('-')) return this.#parseMember(this.#primary());
+    if (!this.#isAtSymbol('!') && !this.#isAtSymbol('-')) return this.#parseMember(this.#parsePrimary());
     const nextToken = this.#tokens[this.#tokenIndex + 1];
     if (firstToken.text === '-' && nextToken?.type === 'literal' && isNumber(nextToken.value)) {
       this.#take();
@@ -148,7 +148,7 @@ class Parser {
     }
     let operatorCount = 0;
     while (this.#accept(firstToken.text) !== undefined) operatorCount += 1;
-    const operand = this.#isAtSymbol('!') || this.#isAtSymbol('-') ? this.#unary() : this.#parseMember(this.#primary());
+    const operand = this.#isAtSymbol('!') || this.#isAtSymbol('-') ? this.#unary() : this.#parseMember(this.#parsePrimary());
     if (operatorCount % 2 === 0) return operand;
     return callNode(firstToken.at, firstToken.text === '!' ? '!_' : '-_', operand);
   }
@@ -191,7 +191,7 @@ class Parser {
     return expandMacro({ at, name, target, args }) ?? { node: 'call', at, name, target, args };
   }
 
-  #primary(): Expr {
+  #parsePrimary(): Expr {
     const token = this.#take();
     const { type, text, at, value } = token;
     if (type === 'literal' && value !== undefined) {
@@ -200,7 +200,7 @@ class Parser {
     }
     if (type === 'ident' || (type === 'symbol' && text === '.')) {
       const name = type === 'ident' ? text : `.${this.#parseIdentifier()}`;
-      if (reserved.has(name.replace('.', ''))) throw new SyntaxProblem(at, `reserved identifier: ${name}`);
+      if (reservedWords.has(name.replace('.', ''))) throw new SyntaxProblem(at, `reserved identifier: ${name}`);
       return this.#isAtSymbol('(') ? this.#parseCall(name, undefined) : { node: 'ident', at, name };
     }
     if (type === 'symbol' && text === '(') {

@@ -21,7 +21,7 @@ const jsonPatchType = structOf(
  * Resolves a type name in a mutation, such as `JSONPatch` or `Object.spec` (the type of the field `spec`).
  * The fields of `Object` types are checked when the change is applied.
  */
-export function patchType(name: string): Type | undefined {
+export function resolvePatchType(name: string): Type | undefined {
   if (name === jsonPatchType.name) return jsonPatchType;
   return /^Object(\.|$)/.test(name) ? { kind: 'struct', name, params: [] } : undefined;
 }

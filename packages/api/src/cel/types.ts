@@ -46,27 +46,27 @@ export interface Field {
 }
 
 const noParams: readonly Type[] = [];
-const plain = (kind: Kind): Type => ({ kind, name: '', params: noParams });
+const simpleType = (kind: Kind): Type => ({ kind, name: '', params: noParams });
 
 export const types = {
-  dyn: plain('dyn'),
-  error: plain('error'),
-  null: plain('null'),
-  bool: plain('bool'),
-  int: plain('int'),
-  uint: plain('uint'),
-  double: plain('double'),
-  string: plain('string'),
-  bytes: plain('bytes'),
-  timestamp: plain('timestamp'),
-  duration: plain('duration'),
+  dyn: simpleType('dyn'),
+  error: simpleType('error'),
+  null: simpleType('null'),
+  bool: simpleType('bool'),
+  int: simpleType('int'),
+  uint: simpleType('uint'),
+  double: simpleType('double'),
+  string: simpleType('string'),
+  bytes: simpleType('bytes'),
+  timestamp: simpleType('timestamp'),
+  duration: simpleType('duration'),
 } as const;
 
 export const listOf = (item: Type): Type => ({ kind: 'list', name: '', params: [item] });
 export const mapOf = (key: Type, value: Type): Type => ({ kind: 'map', name: '', params: [key, value] });
 export const typeOf = (type: Type): Type => ({ kind: 'type', name: '', params: [type] });
 export const opaqueType = (name: string, ...params: Type[]): Type => ({ kind: 'opaque', name, params });
-export const param = (name: string): Type => ({ kind: 'param', name, params: noParams });
+export const typeParameter = (name: string): Type => ({ kind: 'param', name, params: noParams });
 export const optionalOf = (type: Type): Type => opaqueType('optional_type', type);
 export const structOf = (name: string, fields: ReadonlyMap<string, Field>): Type => ({
   kind: 'struct',
@@ -90,7 +90,7 @@ export function parseType(text: string): Type {
   if (name === 'map') return mapOf(params[0] ?? types.dyn, params[1] ?? types.dyn);
   if (name === 'type') return typeOf(params[0] ?? types.dyn);
   if (name === 'optional') return optionalOf(params[0] ?? types.dyn);
-  if (/^[A-Z]$/.test(name)) return param(name);
+  if (/^[A-Z]$/.test(name)) return typeParameter(name);
   const simple = Object.entries(types).find(([builtInName]) => builtInName === name);
   return simple === undefined ? opaqueType(name, ...params) : simple[1];
 }

@@ -290,7 +290,7 @@ const visitedValuesMax = 5_000_000;
 let visitsRemaining = visitedValuesMax;
 
 /** Called when an evaluation begins. */
-export function resetVisits(): void {
+export function resetVisitedValues(): void {
   visitsRemaining = visitedValuesMax;
 }
 

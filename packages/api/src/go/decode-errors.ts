@@ -75,13 +75,13 @@ export function base64Error(text: string): string {
   return `illegal base64 data at input byte ${wrong >= 0 ? wrong : text.length - (text.length % 4)}`;
 }
 
-const quantityForm = '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$';
+const quantityPattern = '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$';
 
 export function quantityError(text: string): string {
   if (/^[+-]?\.?([PE]i|[eE]-\d+)$/.test(text)) return 'unable to parse numeric part of quantity';
   return /^(?=.)[+-]?\d*(\.\d*)?(([eEinumkKMGTP]+[-+]?|[-+])\d*)?$/.test(text)
     ? "unable to parse quantity's suffix"
-    : `quantities must match the regular expression '${quantityForm}'`;
+    : `quantities must match the regular expression '${quantityPattern}'`;
 }
 
 const layoutParts = ['2006', '-', '01', '-', '02', 'T', '15', ':', '04', ':', '05', '.000000', 'Z07:00'];

@@ -36,8 +36,8 @@ function formatHunk(changes: readonly Span[], oldLines: readonly string[], newLi
   const { oldFrom = 0, newFrom = 0 } = changes[0] ?? {};
   const { oldTo = 0, newTo = 0 } = changes.at(-1) ?? {};
   const [leadingCount, trail] = [Math.min(contextLines, oldFrom), Math.min(contextLines, oldLines.length - oldTo)];
-  const range = (from: number, to: number) => `${from - leadingCount + 1},${to - from + leadingCount + trail}`;
-  let text = `@@ -${range(oldFrom, oldTo)} +${range(newFrom, newTo)} @@\n`;
+  const formatRange = (from: number, to: number) => `${from - leadingCount + 1},${to - from + leadingCount + trail}`;
+  let text = `@@ -${formatRange(oldFrom, oldTo)} +${formatRange(newFrom, newTo)} @@\n`;
   let at = oldFrom - leadingCount;
   for (const change of changes) {
     text += prefixLines(' ', oldLines.slice(at, change.oldFrom));
@@ -50,9 +50,9 @@ function formatHunk(changes: readonly Span[], oldLines: readonly string[], newLi
 
 function changedSpans(oldLines: readonly string[], newLines: readonly string[]): Span[] {
   const changes: Span[] = [];
-  const pending: Span[] = [{ oldFrom: 0, oldTo: oldLines.length, newFrom: 0, newTo: newLines.length }];
+  const pendingSpans: Span[] = [{ oldFrom: 0, oldTo: oldLines.length, newFrom: 0, newTo: newLines.length }];
   let comparisons = 0;
-  for (let span = pending.pop(); span !== undefined; span = pending.pop()) {
+  for (let span = pendingSpans.pop(); span !== undefined; span = pendingSpans.pop()) {
     if (span.oldFrom === span.oldTo && span.newFrom === span.newTo) continue;
     const cost = (span.oldTo - span.oldFrom) * (span.newTo - span.newFrom);
     const isAffordable = comparisons + cost <= comparisonsMax;
@@ -60,7 +60,7 @@ function changedSpans(oldLines: readonly string[], newLines: readonly string[]):
     const commonBlock = (isAffordable ? longestCommonBlock : commonPrefixOrSuffix)(oldLines, newLines, span);
     if (commonBlock === undefined) changes.push(span);
     else
-      pending.push(
+      pendingSpans.push(
         { ...span, oldFrom: commonBlock.oldTo, newFrom: commonBlock.newTo },
         { ...span, oldTo: commonBlock.oldFrom, newTo: commonBlock.newFrom },
       );

@@ -51,18 +51,18 @@ export function toGoStruct(typeName: string, object: JsonObject, layout = shortT
   const fields = internalGoFields[layout];
   if (fields === undefined) return object;
   const source = layout === 'core.v1.PodSpec' ? withInternalContext(object) : object;
-  const printed: JsonObject = {};
+  const struct: JsonObject = {};
   for (const field of fields.split(' ')) {
     const [name = '', jsonName = name.charAt(0).toLowerCase() + name.slice(1)] = field.slice(1).split('=');
     const type = objectType(typeName).get(jsonName)?.type;
     // The first character of an entry says how an unset field is printed: `-` omits it, `+` prints the zero
     // value of its type, and the other marks are in `zeros`.
     const [mark, value] = [field.charAt(0), source[jsonName]];
-    if (name === 'ObjectMeta') Object.assign(printed, toGoValue(type, value));
-    else if (value !== undefined) printed[name] = toGoValue(type, value);
-    else if (mark !== '-') printed[name] = mark === '+' ? zeroOf(type) : zeros[mark];
+    if (name === 'ObjectMeta') Object.assign(struct, toGoValue(type, value));
+    else if (value !== undefined) struct[name] = toGoValue(type, value);
+    else if (mark !== '-') struct[name] = mark === '+' ? zeroOf(type) : zeros[mark];
   }
-  return printed;
+  return struct;
 }
 
 /** In Kubernetes' internal types, fields such as hostNetwork are part of the pod's security context. */

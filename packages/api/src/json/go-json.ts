@@ -9,8 +9,8 @@ export function goJson(value: unknown, indent = ''): string {
     if (Array.isArray(item)) return `[${joinMembers(item.map((part) => serialize(part, innerMargin)))}]`;
     if (!isObject(item)) return typeof item === 'bigint' ? String(item) : JSON.stringify(item ?? null);
     const keys = Object.keys(item).filter((key) => item[key] !== undefined);
-    const pair = (key: string) => `${JSON.stringify(key)}:${indent && ' '}${serialize(item[key], innerMargin)}`;
-    return `{${joinMembers(keys.sort().map(pair))}}`;
+    const formatEntry = (key: string) => `${JSON.stringify(key)}:${indent && ' '}${serialize(item[key], innerMargin)}`;
+    return `{${joinMembers(keys.sort().map(formatEntry))}}`;
   };
   return serialize(value, indent && '\n').replace(
     /[<>&\u2028\u2029]/g,

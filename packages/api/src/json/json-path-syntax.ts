@@ -27,7 +27,7 @@ export function fail(message: string): never {
 const templateLengthMax = 65_536;
 const namePattern = String.raw`(?:\\.?|[^ \t\r\n.,[\]$@{}\\])*`;
 const letterPattern = String.raw`[\p{L}\p{Nd}_]`;
-const quoted = String.raw`"(?:[^"\n]|(?<=\\)")*(?<!\\)"|'(?:[^'\n]|(?<=\\)')*(?<!\\)'`;
+const quotedPattern = String.raw`"(?:[^"\n]|(?<=\\)")*(?<!\\)"|'(?:[^'\n]|(?<=\\)')*(?<!\\)'`;
 const sticky = (source: string) => new RegExp(source, 'uy');
 const fieldStep = (text: string): Step =>
   text === '*' ? { is: 'children' } : { is: 'field', name: text.replaceAll('\\', '') };
@@ -38,7 +38,7 @@ const fieldStep = (text: string): Step =>
  */
 const kubernetesRules: readonly Rule[] = [
   [/[ $@]/y, () => []],
-  [sticky(String.raw`\[\?\(([^)"'\n]*(?:(?:${quoted})[^)\n]*)?)\)\]`), parseFilter],
+  [sticky(String.raw`\[\?\(([^)"'\n]*(?:(?:${quotedPattern})[^)\n]*)?)\)\]`), parseFilter],
   [/\[\?\((.*)/y, (rest) => fail(rest.includes(')') ? 'unclosed array expect ]' : 'unterminated filter')],
   [/\[([^\]\n]*)\]/y, subscript],
   [/\[/y, () => fail('unterminated array')],
@@ -48,7 +48,7 @@ const kubernetesRules: readonly Rule[] = [
     (text) => [{ is: 'descendants' }, ...(text ? [fieldStep(text)] : [])],
   ],
   [sticky(String.raw`\.(${namePattern})`), (text) => [fieldStep(text)]],
-  [sticky(`(${quoted})`), (text) => [{ is: 'constant', value: unquoted(text) }]],
+  [sticky(`(${quotedPattern})`), (text) => [{ is: 'constant', value: unquoted(text) }]],
   [/["']/y, () => fail('unterminated quoted string')],
   [/([-+\d][\d.]*)/y, parseNumber],
   [
@@ -80,7 +80,7 @@ export function parseTemplate(text: string, isForgiving: boolean): Path[] {
     const braceIndex = text.indexOf('{', at);
     if (braceIndex !== at) paths.push([{ is: 'constant', value: text.slice(at, braceIndex < 0 ? undefined : braceIndex) }]);
     if (braceIndex < 0) break;
-    const { path, end } = pathAt(text, braceIndex + 1, isForgiving ? forgivingRules : kubernetesRules);
+    const { path, end } = parsePathAt(text, braceIndex + 1, isForgiving ? forgivingRules : kubernetesRules);
     paths.push(path);
     at = end + 1;
   }
@@ -88,7 +88,7 @@ export function parseTemplate(text: string, isForgiving: boolean): Path[] {
 }
 
 /** Reads up to the closing brace. */
-function pathAt(text: string, start: number, rules: readonly Rule[]): { path: Path; end: number } {
+function parsePathAt(text: string, start: number, rules: readonly Rule[]): { path: Path; end: number } {
   const path: Step[] = [];
   let end = start;
   const matchAtCursor = (pattern: RegExp) => {
@@ -110,7 +110,7 @@ function unexpected(character = '\n'): never {
   fail(`unrecognized character in action: U+${code}${character < ' ' ? '' : ` '${character}'`}`);
 }
 
-const parseInnerPath = (text: string, rules: readonly Rule[]) => pathAt(`${text}}`, 0, rules).path;
+const parseInnerPath = (text: string, rules: readonly Rule[]) => parsePathAt(`${text}}`, 0, rules).path;
 
 function subscript(text: string, rules: readonly Rule[]): Path {
   if (text.includes(','))

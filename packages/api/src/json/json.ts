@@ -45,7 +45,7 @@ function countKeys(value: unknown): number {
 }
 
 const colonCode = 0x3a;
-const quote = 0x22;
+const quoteCode = 0x22;
 const backslashCode = 0x5c;
 
 /** Counts the colons outside of strings. `text` must be valid JSON. */
@@ -54,7 +54,7 @@ function countKeysInText(text: string): number {
   for (let at = 0; at < text.length; at += 1) {
     const code = text.charCodeAt(at);
     if (code === colonCode) keyCount += 1;
-    else if (code === quote) at = endOfString(text, at);
+    else if (code === quoteCode) at = endOfString(text, at);
   }
   return keyCount;
 }
@@ -132,11 +132,11 @@ export function duplicateFields(text: string): string[] {
         break;
       case '"': {
         string.lastIndex = at;
-        const raw = string.exec(text)?.[0] ?? '""';
-        at += raw.length - 1;
+        const stringLiteral = string.exec(text)?.[0] ?? '""';
+        at += stringLiteral.length - 1;
         colonPattern.lastIndex = at + 1;
         if (scope?.seenKeys === undefined || !colonPattern.test(text)) break;
-        const key: unknown = JSON.parse(raw);
+        const key: unknown = JSON.parse(stringLiteral);
         scope.key = String(key);
         if (scope.seenKeys.has(scope.key)) duplicatePaths.push(joinPath(scope.path, scope.key));
         scope.seenKeys.add(scope.key);

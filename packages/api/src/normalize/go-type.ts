@@ -14,7 +14,7 @@ export interface GoField extends Field {
 export interface GoType {
   readonly fields: ReadonlyMap<string, GoField>;
   /** The fields that every normalized object has. */
-  readonly present: readonly GoField[];
+  readonly alwaysPresent: readonly GoField[];
 }
 
 const types = new Map<string, GoType>();
@@ -28,7 +28,7 @@ function buildAndCacheType(typeName: string): GoType {
   const fields = [...objectType(typeName).values()].map((field) => toGoField(field, markedNames));
   const type = {
     fields: new Map(fields.map((field) => [field.name, field])),
-    present: fields.filter((field) => field.unset === 'zero' || isRetainedWhenEmpty(field)),
+    alwaysPresent: fields.filter((field) => field.unset === 'zero' || isRetainedWhenEmpty(field)),
   };
   types.set(typeName, type);
   return type;

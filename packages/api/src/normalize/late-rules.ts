@@ -122,20 +122,20 @@ export function applyLateRules(
 }
 
 /** The rules of a type, and the fields whose nested types have rules. */
-interface Plan {
+interface TraversalPlan {
   readonly rules: readonly Rule[];
-  readonly fields: { readonly name: string; readonly isMap: boolean; readonly plan: Plan }[];
+  readonly fields: { readonly name: string; readonly isMap: boolean; readonly plan: TraversalPlan }[];
 }
 
 /** Cached plans, keyed by Kubernetes version and then by type name. */
-const plans = new Map<string, Map<string, Plan>>();
+const plans = new Map<string, Map<string, TraversalPlan>>();
 
-function planOf(cluster: Versioned, typeName: string): Plan {
+function planOf(cluster: Versioned, typeName: string): TraversalPlan {
   const version = versionText(cluster.kubernetesVersion ?? oldestVersion);
-  const byType = plans.get(version) ?? new Map<string, Plan>();
+  const byType = plans.get(version) ?? new Map<string, TraversalPlan>();
   const cachedPlan = byType.get(typeName);
   if (cachedPlan !== undefined) return cachedPlan;
-  const typePlan: Plan = { rules: rulesOfType(cluster, typeName), fields: [] };
+  const typePlan: TraversalPlan = { rules: rulesOfType(cluster, typeName), fields: [] };
   plans.set(version, byType.set(typeName, typePlan));
   for (const { name, type, inner } of goType(typeName).fields.values()) {
     const plan = inner === undefined ? undefined : planOf(cluster, inner);
@@ -148,7 +148,7 @@ function planOf(cluster: Versioned, typeName: string): Plan {
 type Match = readonly [Rule, JsonObject];
 
 /** Appends each rule that applies, paired with the value that it applies to. */
-function collectMatches(plan: Plan, value: unknown, matches: Match[]): Match[] {
+function collectMatches(plan: TraversalPlan, value: unknown, matches: Match[]): Match[] {
   if (Array.isArray(value)) for (const item of value) collectMatches(plan, item, matches);
   if (!isObject(value)) return matches;
   for (const rule of plan.rules) if (rule.applies(value)) matches.push([rule, value]);

@@ -10,8 +10,8 @@ import { type GoField, goType, isRetainedWhenEmpty, isZero } from './go-type.js'
  * distinguish an empty list from an absent list.
  */
 export function normalize(typeName: string, object: JsonObject): void {
-  const { fields, present } = goType(typeName);
-  for (const { name, type } of present) object[name] ??= zeroOf(type);
+  const { fields, alwaysPresent } = goType(typeName);
+  for (const { name, type } of alwaysPresent) object[name] ??= zeroOf(type);
   for (const name in object) {
     const value = object[name];
     if (typeof value !== 'object' && !isZero(value)) continue;

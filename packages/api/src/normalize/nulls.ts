@@ -21,16 +21,16 @@ export function withoutNulls(kind: KindInfo, object: JsonObject): unknown {
 const isBuiltIn = ({ custom }: KindInfo) => custom === undefined;
 
 /** The fields of a type that may be null, and the fields whose nested types have nullable fields. */
-interface Plan {
+interface TraversalPlan {
   readonly nullableFields: readonly GoField[];
-  readonly nestedFields: readonly { readonly name: string; readonly plan: Plan }[];
+  readonly nestedFields: readonly { readonly name: string; readonly plan: TraversalPlan }[];
 }
 
 type Rewrite = (object: JsonObject, nullableFields: readonly GoField[]) => JsonObject;
 
-const plans = new Map<string, Plan>();
+const plans = new Map<string, TraversalPlan>();
 
-function planOf(typeName: string): Plan {
+function planOf(typeName: string): TraversalPlan {
   const cachedPlan = plans.get(typeName);
   if (cachedPlan !== undefined) return cachedPlan;
   plans.set(typeName, { nullableFields: [], nestedFields: [] }); // Ends the recursion for types that contain themselves.
@@ -45,7 +45,7 @@ function planOf(typeName: string): Plan {
   return plan;
 }
 
-function rewrite(plan: Plan, value: unknown, rewriteObject: Rewrite): unknown {
+function rewrite(plan: TraversalPlan, value: unknown, rewriteObject: Rewrite): unknown {
   if (Array.isArray(value)) {
     let items: unknown[] = value;
     for (let at = 0; at < value.length; at += 1) {

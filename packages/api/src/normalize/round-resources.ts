@@ -40,15 +40,15 @@ export function roundResources(kind: KindInfo, object: KubeObject, old?: KubeObj
  * Where a type contains ResourceLists: 'resources' if the value itself is a ResourceList, or else the fields
  * to descend into.
  */
-type Plan = 'resources' | readonly { readonly name: string; readonly plan: Plan }[];
+type TraversalPlan = 'resources' | readonly { readonly name: string; readonly plan: TraversalPlan }[];
 
-const plans = new Map<string, Plan | undefined>();
+const plans = new Map<string, TraversalPlan | undefined>();
 
 /**
  * Returns undefined if the type contains no ResourceList. The recursion terminates, because no type in
  * `roundingGroups` contains itself.
  */
-function planOf(type: FieldType): Plan | undefined {
+function planOf(type: FieldType): TraversalPlan | undefined {
   if (type.is === 'scalar') return undefined;
   if (type.is === 'list') return planOf(type.of);
   if (type.is === 'map')
@@ -65,7 +65,7 @@ function planOf(type: FieldType): Plan | undefined {
 
 /** Appends the quantities that need rounding to `quantities`, and returns that array. */
 function collectSubMilliQuantities(
-  plan: Plan,
+  plan: TraversalPlan,
   value: unknown,
   quantities: SubMilliQuantity[],
 ): SubMilliQuantity[] {

@@ -67,10 +67,10 @@ function withoutAtomicParts(type: FieldType, field: Field | undefined, set: Fiel
 
 /** Entries are sorted by operation (Apply first), time, name, version and subresource. */
 export function writeEntries(object: KubeObject, entries: readonly Entry[]): void {
-  const rank = (entry: Entry) =>
+  const sortKey = (entry: Entry) =>
     `${entry.operation} ${entry.time} ${entry.manager} ${entry.apiVersion} ${entry.subresource}`;
   const sortedEntries = mergeOldUpdates(entries.filter((entry) => !isEmpty(entry.ownedFields))).sort((a, b) =>
-    rank(a) < rank(b) ? -1 : 1,
+    sortKey(a) < sortKey(b) ? -1 : 1,
   );
   object.metadata.managedFields = sortedEntries.map(
     ({ manager, operation, apiVersion, subresource, time, ownedFields }): ManagedFieldsEntry => ({

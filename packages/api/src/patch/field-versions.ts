@@ -96,20 +96,20 @@ export function abandonedFields(
   const noOwners = { ownedByOthers: emptySet, intentFields: emptySet };
   let from = kindOf(previousApply);
   const [inAppliedVersion = mergedObject] = convertObjects(context, [mergedObject], { from: kind, to: from });
-  let remaining = deepClone(inAppliedVersion);
-  removePaths(from.schema, remaining, previousApply.ownedFields, noOwners);
+  let remainingObject = deepClone(inAppliedVersion);
+  removePaths(from.schema, remainingObject, previousApply.ownedFields, noOwners);
   const otherVersions = new Set([from, ...owners.map(kindOf)]);
   otherVersions.delete(kind);
   for (const to of [...otherVersions, kind]) {
     const [whole = mergedObject] = convertObjects(context, [mergedObject], { from: kind, to });
-    const [prunedObject = remaining] = convertObjects(context, [remaining], { from, to });
+    const [prunedObject = remainingObject] = convertObjects(context, [remainingObject], { from, to });
     const ownedFields = owners
       .filter((owner) => kindOf(owner) === to)
       .reduce((all, { ownedFields }) => union(all, ownedFields), emptySet);
     const retainedFields = union(fieldsOf(to.schema, prunedObject), ownedFields);
     if (to === kind)
-      return removableIn(kindOf(previousApply), context, mergedObject, difference(fieldsOf(to.schema, whole), retainedFields));
-    remaining = reducedTo(to, whole, retainedFields);
+      return removablePaths(kindOf(previousApply), context, mergedObject, difference(fieldsOf(to.schema, whole), retainedFields));
+    remainingObject = keepOnlyFields(to, whole, retainedFields);
     from = to;
   }
   return emptySet;
@@ -119,25 +119,25 @@ export function abandonedFields(
  * Returns the paths in `candidates` that may be removed. A path is kept if it lies inside a remaining value
  * that is atomic in the version of the previous apply.
  */
-function removableIn(
-  previous: KindInfo,
+function removablePaths(
+  previousKind: KindInfo,
   context: ConversionContext,
   mergedObject: KubeObject,
   candidates: FieldSet,
 ): FieldSet {
   const { kind } = context;
-  if (previous === kind || isEmpty(candidates)) return candidates;
-  const pruned = reducedTo(kind, mergedObject, difference(fieldsOf(kind.schema, mergedObject), candidates));
-  const [whole = mergedObject, prunedObject = pruned] = convertObjects(context, [mergedObject, pruned], {
+  if (previousKind === kind || isEmpty(candidates)) return candidates;
+  const withoutCandidates = keepOnlyFields(kind, mergedObject, difference(fieldsOf(kind.schema, mergedObject), candidates));
+  const [whole = mergedObject, prunedObject = withoutCandidates] = convertObjects(context, [mergedObject, withoutCandidates], {
     from: kind,
-    to: previous,
+    to: previousKind,
   });
-  const remaining = reducedTo(previous, whole, fieldsOf(previous.schema, prunedObject));
-  const [result = remaining] = convertObjects(context, [remaining], { from: previous, to: kind });
+  const remainingObject = keepOnlyFields(previousKind, whole, fieldsOf(previousKind.schema, prunedObject));
+  const [result = remainingObject] = convertObjects(context, [remainingObject], { from: previousKind, to: kind });
   return difference(candidates, fieldsOf(kind.schema, result));
 }
 
-function reducedTo({ schema }: KindInfo, object: KubeObject, retainedFields: FieldSet): KubeObject {
+function keepOnlyFields({ schema }: KindInfo, object: KubeObject, retainedFields: FieldSet): KubeObject {
   const copy = deepClone(object);
   removePaths(schema, copy, difference(fieldsOf(schema, object), retainedFields), {
     ownedByOthers: retainedFields,

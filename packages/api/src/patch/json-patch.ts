@@ -159,7 +159,7 @@ function childAt(parent: unknown, key: string): unknown {
 }
 
 /** Parses the key as a list index below `count`. A negative index counts from the end. */
-function positionOf({ key, errorPrefix }: Location, count: number): number {
+function parseIndex({ key, errorPrefix }: Location, count: number): number {
   if (!integerPattern.test(key)) throw new NotApplicable(`${errorPrefix}: strconv.Atoi: parsing "${key}": invalid syntax`);
   const index = Number(key);
   if (index >= -count && index < count) return (index + count) % count;
@@ -169,27 +169,27 @@ function positionOf({ key, errorPrefix }: Location, count: number): number {
 function read(location: Location): unknown {
   const { parent, key } = location;
   return Array.isArray(parent)
-    ? parent[positionOf(location, parent.length)]
+    ? parent[parseIndex(location, parent.length)]
     : (getField(parent, key) ?? null);
 }
 
 function insert(location: Location, value: unknown): void {
   const { parent, key } = location;
   if (!Array.isArray(parent)) parent[key] = value;
-  else parent.splice(key === '-' ? parent.length : positionOf(location, parent.length + 1), 0, value);
+  else parent.splice(key === '-' ? parent.length : parseIndex(location, parent.length + 1), 0, value);
 }
 
 function replace(location: Location, path: string, value: unknown): void {
   const { parent, key } = location;
   if (!Array.isArray(parent)) parent[key] = value;
-  else if (childAt(parent, key) !== undefined) parent[positionOf(location, parent.length)] = value;
+  else if (childAt(parent, key) !== undefined) parent[parseIndex(location, parent.length)] = value;
   else
     throw new NotApplicable(`replace operation does not apply: doc is missing key: ${path}: missing value`);
 }
 
 function removeAt(location: Location): unknown {
   const { parent, key, errorPrefix } = location;
-  if (Array.isArray(parent)) return parent.splice(positionOf(location, parent.length), 1)[0];
+  if (Array.isArray(parent)) return parent.splice(parseIndex(location, parent.length), 1)[0];
   const value = getField(parent, key);
   if (value === undefined)
     throw new NotApplicable(`${errorPrefix}: Unable to remove nonexistent key: ${key}: missing value`);

@@ -148,8 +148,8 @@ export function applyIntent(
   intent: KubeObject,
 ): KubeObject {
   const { kind, sent } = context;
-  const repeated = repeatedItem(kind.schema, intent);
-  if (repeated !== undefined) throw untypedIntentError(kind, intent, repeated);
+  const duplicateMessage = duplicateItemMessage(kind.schema, intent);
+  if (duplicateMessage !== undefined) throw untypedIntentError(kind, intent, duplicateMessage);
   const intentFields = fieldsOf(kind.schema, intent, 'applied');
   const baseObject: KubeObject =
     live === undefined
@@ -178,9 +178,9 @@ export function applyIntent(
   if (!context.force) {
     const appliedFields =
       context.manager === kubectlManager ? lastAppliedFields(kind.schema, baseObject) : emptySet;
-    const reported = ({ entry, set }: Conflict) => ({ entry, set: difference(set, appliedFields) });
+    const withoutLastAppliedFields = ({ entry, set }: Conflict) => ({ entry, set: difference(set, appliedFields) });
     throwConflicts(
-      conflicts.map((conflict) => reported(withoutOmitted(kind, baseObject, sent ?? intent, conflict))),
+      conflicts.map((conflict) => withoutLastAppliedFields(withoutOmitted(kind, baseObject, sent ?? intent, conflict))),
     );
   }
   const abandonedPaths =
@@ -316,9 +316,9 @@ function throwConflicts(conflicts: readonly Conflict[]): void {
 
 /** At each level, Kubernetes lists leaves before the paths below their siblings. */
 function comparePaths(a: readonly string[], b: readonly string[]): number {
-  const rank = (path: readonly string[]) =>
+  const sortKey = (path: readonly string[]) =>
     path.map((element, at) => `${Number(at < path.length - 1)}${element}`).join('\0');
-  return rank(a) < rank(b) ? -1 : 1;
+  return sortKey(a) < sortKey(b) ? -1 : 1;
 }
 
 function ownerText(entry: Entry): string {
@@ -346,11 +346,11 @@ function formatByOwner(causes: readonly { message: string; field: string }[]): s
  * Describes the first repeated item of a map list or set. An intent must not contain duplicates, because it
  * would be ambiguous which duplicate the live item is merged with. Returns undefined if all items are unique.
  */
-export function repeatedItem(typeName: string, intent: JsonObject): string | undefined {
-  return repeatedIn({ is: 'object', name: typeName }, undefined, intent, []);
+export function duplicateItemMessage(typeName: string, intent: JsonObject): string | undefined {
+  return findDuplicateIn({ is: 'object', name: typeName }, undefined, intent, []);
 }
 
-function repeatedIn(
+function findDuplicateIn(
   type: FieldType,
   field: Field | undefined,
   value: unknown,
@@ -362,7 +362,7 @@ function repeatedIn(
       const childField = type.is === 'object' ? objectType(type.name).get(key) : undefined;
       const childType = type.is === 'map' ? type.of : childField?.type;
       if (childType === undefined) continue;
-      const duplicateMessage = repeatedIn(childType, childField, item, [...path, `f:${key}`]);
+      const duplicateMessage = findDuplicateIn(childType, childField, item, [...path, `f:${key}`]);
       if (duplicateMessage !== undefined) return duplicateMessage;
     }
   }
@@ -372,7 +372,7 @@ function repeatedIn(
     const element = elementOf(field, item);
     if (seenElements.has(element)) return `${pathText(path)}: duplicate entries for key ${pathText([element])}`;
     seenElements.add(element);
-    const duplicateMessage = repeatedIn(type.of, undefined, item, [...path, element]);
+    const duplicateMessage = findDuplicateIn(type.of, undefined, item, [...path, element]);
     if (duplicateMessage !== undefined) return duplicateMessage;
   }
   return undefined;

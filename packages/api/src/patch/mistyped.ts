@@ -4,14 +4,14 @@ import { itemKey, pathText } from './field-set.js';
 import { goText } from './go-text.js';
 
 /** An error names at most this many values. */
-const reportedMax = 100;
+const messagesMax = 100;
 
 /**
  * Returns a message for each value with a wrong type in a server-side apply request. The wording matches
  * Kubernetes' structured-merge-diff library.
  */
 export function typeMismatchMessages(typeName: string, intent: unknown): string[] {
-  return findTypeMismatches({ is: 'object', name: typeName }, undefined, intent, '').slice(0, reportedMax);
+  return findTypeMismatches({ is: 'object', name: typeName }, undefined, intent, '').slice(0, messagesMax);
 }
 
 function findTypeMismatches(type: FieldType, field: Field | undefined, value: unknown, path: string): string[] {

@@ -28,14 +28,14 @@ export function removePaths(
   abandonedFields: FieldSet,
   { ownedByOthers, intentFields, appliedByOthers = ownedByOthers, isCustom = false }: RemovalOptions,
 ): void {
-  const root: FieldType = { is: 'object', name: typeName };
+  const rootType: FieldType = { is: 'object', name: typeName };
   const retainedFields = union(ownedByOthers, intentFields);
   const isOwned = (containerPath: readonly string[]) => subtree(retainedFields, containerPath) !== undefined;
   const removal: Removal = { typeName, itemCache: new Map(), sizes: new Map(), isOwned, isCustom };
   for (const path of memberPaths(abandonedFields).sort((a, b) => a.length - b.length)) {
     const isItem = path.at(-1)?.startsWith('k:') === true;
     const isApplied = (subtree(appliedByOthers, path) ?? subtree(intentFields, path)) !== undefined;
-    const shouldKeep = isOwned(path) ? isApplied || !isMapEntry(root, path) : isKeyOfOwnedItem(ownedByOthers, path);
+    const shouldKeep = isOwned(path) ? isApplied || !isMapEntry(rootType, path) : isKeyOfOwnedItem(ownedByOthers, path);
     if (isItem || !shouldKeep) removePath(removal, object, path);
   }
 }
@@ -110,12 +110,12 @@ function removePath(removal: Removal, object: JsonObject, path: readonly string[
     const step = steps[length - 1];
     if (step === undefined) return;
     // The size is cached, because counting the members after each removal would take quadratic time.
-    const remaining = (sizes.get(step.inside) ?? Object.keys(step.inside).length) - 1;
-    sizes.set(step.inside, remaining);
+    const remainingCount = (sizes.get(step.inside) ?? Object.keys(step.inside).length) - 1;
+    sizes.set(step.inside, remainingCount);
     step.remove();
     const containerPath = path.slice(0, length - 1);
     const isField = containerPath.at(-1)?.startsWith('f:') === true;
-    if (!isField || remaining > 0) return;
+    if (!isField || remainingCount > 0) return;
     const parent = steps[length - 2]?.inside;
     if (removal.isCustom && isOwned(containerPath) && containerPath[0] !== 'f:metadata' && isObject(parent))
       setField(parent, containerPath.at(-1)?.slice(2) ?? '', null);

@@ -19,15 +19,15 @@ const fieldsIn = ({ fieldsV1 }: ManagedFieldsEntry) => (isFieldSet(fieldsV1) ? f
 const keyOf = ({ manager, operation, subresource }: ManagedFieldsEntry) =>
   `${operation} ${subresource} ${manager}`;
 
-function replicaManagersOf({ metadata }: KubeObject, pathIn: ReplicasPath): ManagedFieldsEntry[] {
+function replicaManagersOf({ metadata }: KubeObject, replicasPathOf: ReplicasPath): ManagedFieldsEntry[] {
   return (metadata.managedFields ?? []).filter(
-    (entry) => !isEmpty(intersection(fieldsIn(entry), setOf(pathIn(entry.apiVersion)))),
+    (entry) => !isEmpty(intersection(fieldsIn(entry), setOf(replicasPathOf(entry.apiVersion)))),
   );
 }
 
 /** Returns the managedFields of the object's Scale. */
-export function managedFieldsOfScale(object: KubeObject, pathIn: ReplicasPath): ManagedFieldsEntry[] {
-  return replicaManagersOf(object, pathIn).map((entry) => ({
+export function managedFieldsOfScale(object: KubeObject, replicasPathOf: ReplicasPath): ManagedFieldsEntry[] {
+  return replicaManagersOf(object, replicasPathOf).map((entry) => ({
     ...entry,
     apiVersion: 'autoscaling/v1',
     fieldsV1: setOf(scaleReplicasPath),
@@ -40,7 +40,7 @@ export function managedFieldsOfScale(object: KubeObject, pathIn: ReplicasPath): 
  */
 export function managedFieldsFromScale(
   object: KubeObject,
-  pathIn: ReplicasPath,
+  replicasPathOf: ReplicasPath,
   scale: KubeObject,
 ): ManagedFieldsEntry[] {
   const scaleEntries = new Map(
@@ -48,15 +48,15 @@ export function managedFieldsFromScale(
   );
   const existingEntries = (object.metadata.managedFields ?? []).map((entry) => {
     const setOperation = scaleEntries.delete(keyOf(entry)) ? union : difference;
-    return { ...entry, fieldsV1: setOperation(fieldsIn(entry), setOf(pathIn(entry.apiVersion))) };
+    return { ...entry, fieldsV1: setOperation(fieldsIn(entry), setOf(replicasPathOf(entry.apiVersion))) };
   });
   const addedEntries = [...scaleEntries.values()].map(({ time: _time, ...entry }) => ({
     ...entry,
     apiVersion: object.apiVersion,
-    fieldsV1: setOf(pathIn(object.apiVersion)),
+    fieldsV1: setOf(replicasPathOf(object.apiVersion)),
   }));
-  const rank = ({ operation }: ManagedFieldsEntry) => Number(operation === 'Update');
+  const sortKey = ({ operation }: ManagedFieldsEntry) => Number(operation === 'Update');
   return [...addedEntries, ...existingEntries]
     .filter(({ fieldsV1 }) => !isEmpty(fieldsV1))
-    .sort((a, b) => rank(a) - rank(b));
+    .sort((a, b) => sortKey(a) - sortKey(b));
 }

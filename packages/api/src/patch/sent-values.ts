@@ -13,12 +13,12 @@ export function restoreSentValues(intent: KubeObject, sent: KubeObject | undefin
 function restoreFields(decoded: JsonObject, sent: JsonObject): JsonObject {
   return Object.fromEntries([
     ...Object.entries(sent).filter(([, value]) => value === null),
-    ...Object.entries(decoded).map(([name, value]) => [name, restore(value, getField(sent, name))]),
+    ...Object.entries(decoded).map(([name, value]) => [name, restoreValue(value, getField(sent, name))]),
   ]);
 }
 
-function restore(decoded: unknown, sent: unknown): unknown {
+function restoreValue(decoded: unknown, sent: unknown): unknown {
   if (Array.isArray(decoded) && Array.isArray(sent))
-    return decoded.map((item, at) => restore(item, sent[at]));
+    return decoded.map((item, at) => restoreValue(item, sent[at]));
   return isObject(decoded) && isObject(sent) ? restoreFields(decoded, sent) : (sent ?? decoded);
 }

@@ -99,7 +99,7 @@ function mergeField(
   if (mergeKey !== undefined) return mergeList(field, mergeKey, list, value, order);
   assertInOrder(value, order, undefined);
   const allItems = [...list, ...value];
-  const firstIndexOf = positionsIn(allItems, undefined);
+  const firstIndexOf = createIndexLookup(allItems, undefined);
   return sortMergedList(
     allItems.filter((item, at) => firstIndexOf(item) === at),
     order ?? value,
@@ -127,13 +127,13 @@ function mergeList(
   }
   assertInOrder(toMerge, order, mergeKey);
   const typeName = field.type.is === 'list' && field.type.of.is === 'object' ? field.type.of.name : undefined;
-  const indexInDeleted = positionsIn(
+  const indexInDeleted = createIndexLookup(
     items.filter((item) => item.$patch === 'delete'),
     mergeKey,
   );
   const liveItems = current.filter((element) => !(isObject(element) && indexInDeleted(element) >= 0));
-  const indexInLive = positionsIn(liveItems, mergeKey);
-  const indexInPatch = positionsIn(toMerge, mergeKey);
+  const indexInLive = createIndexLookup(liveItems, mergeKey);
+  const indexInPatch = createIndexLookup(toMerge, mergeKey);
   const result = [...liveItems];
   /** For each new merge key, the position at which the patch's first item with that key was added. */
   const addedPositions = new Map<number, number>();
@@ -156,7 +156,7 @@ function createKeyGetter(mergeKey: string | undefined): (item: unknown) => unkno
  * the item itself is the key. The function uses a map, because a linear search for each item would take
  * quadratic time.
  */
-function positionsIn(list: readonly unknown[], mergeKey: string | undefined): (item: unknown) => number {
+function createIndexLookup(list: readonly unknown[], mergeKey: string | undefined): (item: unknown) => number {
   const keyOf = createKeyGetter(mergeKey);
   const indexByKey = new Map<string, number>();
   for (const [at, item] of list.entries()) {
@@ -173,7 +173,7 @@ function assertInOrder(
   mergeKey: string | undefined,
 ): void {
   if (order === undefined || order.length === 0) return;
-  const positions = items.map(positionsIn(order, mergeKey));
+  const positions = items.map(createIndexLookup(order, mergeKey));
   if (positions.every((position, at) => position >= 0 && position >= (positions[at - 1] ?? 0))) return;
   throw apiError(
     '',
@@ -193,10 +193,10 @@ function sortMergedList(
   liveItems: readonly unknown[],
   mergeKey: string | undefined,
 ): unknown[] {
-  const [position, indexInLive] = [positionsIn(order, mergeKey), positionsIn(liveItems, mergeKey)];
-  const placed = list.map((item) => ({ item, at: position(item), liveAt: indexInLive(item) }));
-  const listedItems = placed.filter(({ at }) => at >= 0).sort((a, b) => a.at - b.at);
-  const unlistedItems = placed.filter(({ at }) => at < 0);
+  const [indexInOrder, indexInLive] = [createIndexLookup(order, mergeKey), createIndexLookup(liveItems, mergeKey)];
+  const indexedItems = list.map((item) => ({ item, at: indexInOrder(item), liveAt: indexInLive(item) }));
+  const listedItems = indexedItems.filter(({ at }) => at >= 0).sort((a, b) => a.at - b.at);
+  const unlistedItems = indexedItems.filter(({ at }) => at < 0);
   const result: unknown[] = [];
   let unlistedIndex = 0;
   for (const { item, liveAt } of listedItems) {
@@ -213,7 +213,7 @@ function removeFromList(result: JsonObject, name: string, values: unknown): void
   if (!Array.isArray(values)) throw statusErrors.badRequest('invalid patch format of primitive list');
   const list = result[name];
   if (!Array.isArray(list)) return;
-  const indexInValues = positionsIn(values, undefined);
+  const indexInValues = createIndexLookup(values, undefined);
   result[name] = list.filter((item) => indexInValues(item) < 0);
 }
 

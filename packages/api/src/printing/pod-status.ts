@@ -40,8 +40,8 @@ export function readyText(pod: Pod): string {
 
 export function readinessGatesText(pod: Pod): string {
   const gates = pod.spec?.readinessGates ?? [];
-  const passed = gates.filter(({ conditionType }) => hasCondition(pod, conditionType));
-  return gates.length === 0 ? noneText : `${passed.length}/${gates.length}`;
+  const passedGates = gates.filter(({ conditionType }) => hasCondition(pod, conditionType));
+  return gates.length === 0 ? noneText : `${passedGates.length}/${gates.length}`;
 }
 
 /** Marks the row of a pod that has terminated. */

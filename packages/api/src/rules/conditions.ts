@@ -34,17 +34,17 @@ export const conditionalDefaults: Readonly<Record<string, (object: JsonObject) =
     if (!Array.isArray(spec.metrics) || spec.metrics.length === 0) spec.metrics = [cpuMetric()];
   },
   'autoscaling.v2.HorizontalPodAutoscalerBehavior': (behavior) => {
-    const percent = { type: 'Percent', value: 100, periodSeconds: 15 };
+    const percentPolicy = { type: 'Percent', value: 100, periodSeconds: 15 };
     const podsPolicy = { type: 'Pods', value: 4, periodSeconds: 15 };
     behavior.scaleUp = {
       stabilizationWindowSeconds: 0,
       selectPolicy: 'Max',
-      policies: [podsPolicy, percent],
+      policies: [podsPolicy, percentPolicy],
       ...(isObject(behavior.scaleUp) ? behavior.scaleUp : {}),
     };
     behavior.scaleDown = {
       selectPolicy: 'Max',
-      policies: [percent],
+      policies: [percentPolicy],
       ...(isObject(behavior.scaleDown) ? behavior.scaleDown : {}),
     };
   },

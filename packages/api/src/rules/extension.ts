@@ -10,7 +10,7 @@ const webhookEnums = {
   matchPolicy: matchPolicies,
   sideEffects: ['None', 'NoneOnDryRun'],
 };
-const rule = {
+const operationRules = {
   defaults: { scope: '*' },
   enums: {
     scope: ['*', 'Cluster', 'Namespaced'],
@@ -29,8 +29,8 @@ export const extensionRules: RuleTable = {
     defaults: webhook,
     enums: webhookEnums,
   },
-  'admissionregistration.v1.RuleWithOperations': rule,
-  'admissionregistration.v1.NamedRuleWithOperations': rule,
+  'admissionregistration.v1.RuleWithOperations': operationRules,
+  'admissionregistration.v1.NamedRuleWithOperations': operationRules,
   'admissionregistration.v1.Validation': {
     enums: { reason: ['Forbidden', 'Invalid', 'RequestEntityTooLarge'] },
   },

@@ -11,7 +11,7 @@ const tables: Readonly<Record<string, TypeRules>> = {
   ...extensionRules,
 };
 
-const rulesByType = new Map<string, Required<TypeRules>>();
+const rulesCache = new Map<string, Required<TypeRules>>();
 
 const shortTypes = new Map<string, string>();
 
@@ -33,9 +33,9 @@ export const typesWithRules = Object.keys(tables);
 
 /** Returns the defaults and enum values of an API type. */
 export function rulesOf(typeName: string): Required<TypeRules> {
-  const cached = rulesByType.get(typeName);
+  const cached = rulesCache.get(typeName);
   if (cached !== undefined) return cached;
   const rules = { defaults: {}, enums: {}, ...tables[shortType(typeName)] };
-  rulesByType.set(typeName, rules);
+  rulesCache.set(typeName, rules);
   return rules;
 }

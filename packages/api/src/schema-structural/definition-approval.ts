@@ -3,8 +3,8 @@ import type { CustomResourceDefinition } from '../generated/types.js';
 import { fieldErrors } from '../status-errors.js';
 
 const approvalAnnotation = 'api-approved.kubernetes.io';
-const requirement = `protected groups must have approval annotation "${approvalAnnotation}"`;
-const reference = 'see https://github.com/kubernetes/enhancements/pull/1111';
+const requirementText = `protected groups must have approval annotation "${approvalAnnotation}"`;
+const referenceText = 'see https://github.com/kubernetes/enhancements/pull/1111';
 
 /**
  * A CRD in a k8s.io or kubernetes.io group needs an approval annotation. Returns the status condition that
@@ -19,13 +19,13 @@ export function approvalCondition({ metadata, spec }: CustomResourceDefinition) 
     reason: `${state}Annotation`,
     message,
   });
-  if (approval === '') return buildCondition('Missing', `${requirement}, ${reference}`);
+  if (approval === '') return buildCondition('Missing', `${requirementText}, ${referenceText}`);
   if (approval.startsWith('unapproved'))
     return buildCondition('Unapproved', `not approved: ${JSON.stringify(approval)}`);
   if (/^[a-z][a-z\d+.-]*:\/\/[^/]+/i.test(approval)) return buildCondition('Approved', `approved in ${approval}`);
   return buildCondition(
     'Invalid',
-    `${requirement} with either a URL or a reason starting with "unapproved", ${reference}`,
+    `${requirementText} with either a URL or a reason starting with "unapproved", ${referenceText}`,
   );
 }
 

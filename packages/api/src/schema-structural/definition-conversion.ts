@@ -6,7 +6,7 @@ import { nameErrors } from '../validate/common.js';
 
 type Conversion = NonNullable<CustomResourceDefinition['spec']>['conversion'];
 
-const reviewVersions = ['v1', 'v1beta1'];
+const supportedReviewVersions = ['v1', 'v1beta1'];
 /**
  * Errors use the field paths of Kubernetes' internal CRD type, in which the webhook's fields are not nested.
  */
@@ -63,7 +63,7 @@ function reviewVersionErrors(versions: readonly string[]): FieldError[] {
       ? [fieldErrors.invalid(`${versionsField}[${at}]`, version, 'duplicate version')]
       : nameErrors('dns1035', `${versionsField}[${at}]`, version),
   );
-  if (!versions.some((version) => reviewVersions.includes(version)))
+  if (!versions.some((version) => supportedReviewVersions.includes(version)))
     errors.push(fieldErrors.invalid(versionsField, versions, 'must include at least one of v1, v1beta1'));
   return errors;
 }

@@ -8,7 +8,7 @@ import { resolveFieldPath } from './path.js';
 const types = ['array', 'boolean', 'integer', 'number', 'object', 'string'];
 const listTypes = ['atomic', 'set', 'map'];
 const mapTypes = ['atomic', 'granular'];
-const reasons = ['FieldValueDuplicate', 'FieldValueForbidden', 'FieldValueInvalid', 'FieldValueRequired'];
+const supportedReasons = ['FieldValueDuplicate', 'FieldValueForbidden', 'FieldValueInvalid', 'FieldValueRequired'];
 const unsupported = [
   'id',
   'additionalItems',
@@ -177,8 +177,8 @@ function* ruleErrors(schema: Schema, path: string): Iterable<FieldError> {
       yield required(`${field}.message`, 'message must be specified if rule contains line breaks');
     if (isBlank(messageExpression))
       yield required(`${field}.messageExpression`, `messageExpression ${blankMessage}`);
-    if (reason !== undefined && !reasons.includes(reason))
-      yield notSupported(`${field}.reason`, reason, reasons);
+    if (reason !== undefined && !supportedReasons.includes(reason))
+      yield notSupported(`${field}.reason`, reason, supportedReasons);
     if (isBlank(fieldPath) || hasLineBreaks(fieldPath))
       yield invalid(`${field}.fieldPath`, fieldPath, isBlank(fieldPath) ? blankMessage : lineBreakMessage);
     if ('fault' in resolveFieldPath(schema, fieldPath))

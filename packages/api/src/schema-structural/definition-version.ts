@@ -87,12 +87,12 @@ const scaleRoots = [
 function scaleErrors({ subresources }: VersionFields, path: string): FieldError[] {
   const scale = subresources?.scale;
   if (scale === undefined) return [];
-  return scaleRoots.flatMap(([name, valid, roots]) => {
+  return scaleRoots.flatMap(([name, valid, rootsText]) => {
     const [field, value] = [`${path}.${name}`, scale[name] ?? ''];
     if (valid.test(value)) return [];
     return (
       simplePathError(field, value) ??
-      fieldErrors.invalid(field, value, `should be a json path under ${roots}`)
+      fieldErrors.invalid(field, value, `should be a json path under ${rootsText}`)
     );
   });
 }
@@ -119,8 +119,8 @@ function* selectableErrors(
   path: string,
 ): Iterable<FieldError> {
   if (selectableFields.length === 0) return;
-  const root = schema?.openAPIV3Schema;
-  if (root === undefined) {
+  const rootSchema = schema?.openAPIV3Schema;
+  if (rootSchema === undefined) {
     const when = path.includes('[') ? '`version.schema.openAPIV3Schema` is not' : 'validations.schema is';
     return yield fieldErrors.invalid(path, '', `may only be set when ${when} included`);
   }
@@ -128,7 +128,7 @@ function* selectableErrors(
   for (const [at, { jsonPath = '' }] of selectableFields.entries()) {
     const field = `${path}[${at}].jsonPath`;
     const invalidError = (detail: string) => fieldErrors.invalid(field, jsonPath, detail);
-    const resolvedField = resolveFieldPath(root, jsonPath, { allowsBrackets: false });
+    const resolvedField = resolveFieldPath(rootSchema, jsonPath, { allowsBrackets: false });
     if (jsonPath === '') yield fieldErrors.required(field);
     else if ('fault' in resolvedField) yield invalidError(`is an invalid path: ${resolvedField.fault}`);
     else {

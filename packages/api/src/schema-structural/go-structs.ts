@@ -44,14 +44,14 @@ export function toCrdGoStruct(layout: Layout, part: object): JsonObject {
 }
 
 function toNestedStruct(name: string, layout: Layout, value: unknown): unknown {
-  const print = (part: unknown) => (isObject(part) ? toCrdGoStruct(layout, part) : null);
-  const structs = Array.isArray(value) ? value.map(print) : null;
-  if (name === 'Items') return { Schema: print(value), JSONSchemas: structs };
-  if (name === 'AdditionalProperties') return { Allows: value !== false, Schema: print(value) };
-  if (name !== 'Properties' || !isObject(value)) return structs ?? print(value);
+  const toStruct = (part: unknown) => (isObject(part) ? toCrdGoStruct(layout, part) : null);
+  const structs = Array.isArray(value) ? value.map(toStruct) : null;
+  if (name === 'Items') return { Schema: toStruct(value), JSONSchemas: structs };
+  if (name === 'AdditionalProperties') return { Allows: value !== false, Schema: toStruct(value) };
+  if (name !== 'Properties' || !isObject(value)) return structs ?? toStruct(value);
   return Object.fromEntries(
     Object.keys(value)
       .sort()
-      .map((key) => [key, print(value[key])]),
+      .map((key) => [key, toStruct(value[key])]),
   );
 }

@@ -23,9 +23,9 @@ export function resolveFieldPath(
 ): { readonly schema: Schema; readonly path: string } | { readonly fault: string } {
   let [schema, path] = [root, ''];
   const stepPattern = /\.([^.[\]]+)|\['((?:[^'\\]|\\.)*)'\]|[^.[\]]+|./gs;
-  for (const [step, plain, quoted] of text.matchAll(stepPattern)) {
+  for (const [step, plainName, quotedName] of text.matchAll(stepPattern)) {
     if (step.startsWith('[') && !allowsBrackets) return { fault: 'array notation is not allowed' };
-    const name = plain ?? quoted?.replace(/\\(.)/g, '$1');
+    const name = plainName ?? quotedName?.replace(/\\(.)/g, '$1');
     if (name === undefined)
       return { fault: step === '.' ? 'unexpected end of JSON path' : `expected [ or . but got: ${step}` };
     const property = propertyOf(schema, name);

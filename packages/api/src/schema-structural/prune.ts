@@ -48,7 +48,7 @@ function pruneObject(
   for (const [name, value] of Object.entries(object)) {
     const fieldPath = path === '' ? name : `${path}.${name}`;
     if (isResource && resourceFields.has(name)) {
-      if (name === 'metadata') pruneTyped(metadataType, value, fieldPath, droppedPaths);
+      if (name === 'metadata') pruneBuiltInType(metadataType, value, fieldPath, droppedPaths);
       if (name === 'metadata' && path !== '' && isObject(value)) normalize(metadataType.name, value);
       continue;
     }
@@ -63,9 +63,9 @@ function pruneObject(
 }
 
 /** Removes fields that a built-in type does not have. Values of a wrong type stay as they are. */
-function pruneTyped(type: FieldType, value: unknown, path: string, droppedPaths: string[]): void {
+function pruneBuiltInType(type: FieldType, value: unknown, path: string, droppedPaths: string[]): void {
   if (type.is === 'list' && Array.isArray(value)) {
-    for (const [at, item] of value.entries()) pruneTyped(type.of, item, `${path}[${at}]`, droppedPaths);
+    for (const [at, item] of value.entries()) pruneBuiltInType(type.of, item, `${path}[${at}]`, droppedPaths);
     return;
   }
   if (type.is !== 'object' || !isObject(value)) return;
@@ -73,7 +73,7 @@ function pruneTyped(type: FieldType, value: unknown, path: string, droppedPaths:
   for (const [name, fieldValue] of Object.entries(value)) {
     const fieldPath = `${path}.${name}`;
     const field = fields.get(name);
-    if (field !== undefined) pruneTyped(field.type, fieldValue, fieldPath, droppedPaths);
+    if (field !== undefined) pruneBuiltInType(field.type, fieldValue, fieldPath, droppedPaths);
     else {
       delete value[name];
       droppedPaths.push(fieldPath);

@@ -21,7 +21,7 @@ import {
  * Errors, and the number of schemas that matched. If all branches of anyOf or oneOf fail, the errors of the
  * branch with the most matches are reported.
  */
-interface Result {
+interface CheckResult {
   readonly errors: FieldError[];
   matchCount: number;
 }
@@ -35,9 +35,9 @@ export function schemaValueErrors(schema: Schema, value: unknown, old?: unknown)
   return checkValue(schema, value, '', old).errors;
 }
 
-function checkValue(schema: Schema, value: unknown, path: string, old: unknown): Result {
+function checkValue(schema: Schema, value: unknown, path: string, old: unknown): CheckResult {
   if (old !== undefined && isUnchangedValue(schema, value, old)) return { errors: [], matchCount: 1 };
-  const result: Result = { errors: [], matchCount: 0 };
+  const result: CheckResult = { errors: [], matchCount: 0 };
   checkType(schema, value, path, result);
   if (value !== null) checkAlternatives(schema, value, path, result);
   if (typeof value === 'string') checkString(schema, value, path, result);
@@ -62,7 +62,7 @@ export function jsonTypeOf(value: unknown): string {
   return typeof value;
 }
 
-function checkType(schema: Schema, value: unknown, path: string, { errors }: Result): void {
+function checkType(schema: Schema, value: unknown, path: string, { errors }: CheckResult): void {
   const types = typesOf(schema);
   const actual = jsonTypeOf(value);
   if (types.length === 0 || (value === null && schema.nullable === true)) return;
@@ -86,11 +86,11 @@ const goFormats: Readonly<Record<string, string>> = {
 };
 
 function typeInvalid(path: string, expected: string, actual: string): FieldError {
-  const quoted = JSON.stringify(actual);
+  const quotedValue = JSON.stringify(actual);
   return {
     reason: 'FieldValueTypeInvalid',
     field: displayPath(path),
-    message: `Invalid value: ${quoted}: ${path} in body must be of type ${expected}: ${quoted}`,
+    message: `Invalid value: ${quotedValue}: ${path} in body must be of type ${expected}: ${quotedValue}`,
   };
 }
 
@@ -110,13 +110,13 @@ function compositeError(path: string, detail: string): FieldError {
   return { reason: 'FieldValueInvalid', field: noPath, message: `Invalid value: "": "${path}" ${detail}` };
 }
 
-function mergeResult(result: Result, nestedResult: Result): void {
+function mergeResult(result: CheckResult, nestedResult: CheckResult): void {
   result.errors.push(...nestedResult.errors);
   result.matchCount += nestedResult.matchCount;
 }
 
 /** Checks anyOf, oneOf, allOf and not. Like in Kubernetes, unchanged values are checked too. */
-function checkAlternatives(schema: Schema, value: unknown, path: string, result: Result): void {
+function checkAlternatives(schema: Schema, value: unknown, path: string, result: CheckResult): void {
   const { errors } = result;
   const { allOf = [], not } = schema;
   const oneOf = schema.oneOf ?? [];
@@ -149,14 +149,14 @@ function checkAlternatives(schema: Schema, value: unknown, path: string, result:
     errors.push(compositeError(path, 'must not validate the schema (not)'));
 }
 
-function bestMatch(results: readonly Result[]): Result {
+function bestMatch(results: readonly CheckResult[]): CheckResult {
   return results.reduce(
     (best, outcome) => (outcome.matchCount > best.matchCount ? outcome : best),
     results[0] ?? { errors: [], matchCount: 0 },
   );
 }
 
-function checkString(schema: Schema, text: string, path: string, { errors }: Result): void {
+function checkString(schema: Schema, text: string, path: string, { errors }: CheckResult): void {
   const { maxLength, minLength, pattern, format } = schema;
   const length = maxLength === undefined && minLength === undefined ? 0 : [...text].length;
   if (maxLength !== undefined && length > maxLength)
@@ -168,7 +168,7 @@ function checkString(schema: Schema, text: string, path: string, { errors }: Res
   if (format !== undefined && !matchesFormat(format, text)) errors.push(typeInvalid(path, format, text));
 }
 
-function checkNumber(schema: Schema, value: number | bigint, path: string, { errors }: Result): void {
+function checkNumber(schema: Schema, value: number | bigint, path: string, { errors }: CheckResult): void {
   const { multipleOf, maximum, minimum, exclusiveMaximum = false, exclusiveMinimum = false } = schema;
   const formatLimit = (limit: number) => (jsonTypeOf(value) === 'integer' ? limit : formatGoFloat(limit));
   if (multipleOf !== undefined && !isMultiple(Number(value), multipleOf))
@@ -202,7 +202,7 @@ function checkList(
   list: readonly unknown[],
   path: string,
   old: unknown,
-  result: Result,
+  result: CheckResult,
 ): void {
   const itemSchema = itemsOf(schema);
   if (itemSchema !== undefined)
@@ -215,14 +215,14 @@ function checkList(
     result.errors.push(fieldErrors.tooMany(displayPath(path), list.length, maxItems));
 }
 
-function checkEnum(schema: Schema, value: unknown, path: string, { errors }: Result): void {
+function checkEnum(schema: Schema, value: unknown, path: string, { errors }: CheckResult): void {
   const values = schema.enum ?? [];
   if (values.length === 0 || values.some((allowed) => deepEqual(allowed, value))) return;
   const supported = values.map((allowed) => (typeof allowed === 'string' ? allowed : jsonText(allowed)));
   errors.push(fieldErrors.notSupported(displayPath(path), value, supported));
 }
 
-function checkObject(schema: Schema, object: JsonObject, path: string, old: unknown, result: Result): void {
+function checkObject(schema: Schema, object: JsonObject, path: string, old: unknown, result: CheckResult): void {
   const { errors } = result;
   const { minProperties, maxProperties, required = [] } = schema;
   const propertyCount = Object.keys(object).length;

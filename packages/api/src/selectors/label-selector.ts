@@ -48,7 +48,7 @@ export function parseLabelSelector(text: string): Requirement[] {
     if (nextToken.type === 'end') return requirements;
     if (nextToken.type !== 'identifier' && nextToken.type !== '!')
       throw statusErrors.badRequest(`${foundText(nextToken)}, expected: !, identifier, or 'end of string'`);
-    requirements.push(parser.requirement());
+    requirements.push(parser.parseRequirement());
     const separator = parser.take();
     if (separator.type === 'end') return requirements;
     if (separator.type !== ',')
@@ -88,7 +88,7 @@ class Parser {
     return token;
   }
 
-  requirement(): Requirement {
+  parseRequirement(): Requirement {
     let nextToken = this.take();
     const isNegated = nextToken.type === '!';
     if (isNegated) nextToken = this.take();

@@ -24,9 +24,9 @@ export function compileNodeTerms(terms: readonly NodeSelectorTerm[]): NodeMatche
  */
 export function compileRequiredAffinity(pod: Pod): NodeMatcher | undefined {
   const selector = Object.entries(pod.spec?.nodeSelector ?? {});
-  const required = pod.spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
-  if (selector.length === 0 && required === undefined) return undefined;
-  const terms = required === undefined ? undefined : compileNodeTerms(required.nodeSelectorTerms);
+  const requiredAffinity = pod.spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
+  if (selector.length === 0 && requiredAffinity === undefined) return undefined;
+  const terms = requiredAffinity === undefined ? undefined : compileNodeTerms(requiredAffinity.nodeSelectorTerms);
   return (node) =>
     selector.every(([key, value]) => node.metadata.labels?.[key] === value) &&
     (terms === undefined || terms(node));

@@ -121,8 +121,8 @@ function podUsage({ metadata, spec, status }: Pod, nowMs: number): Resources {
   const used: Record<string, string> = { pods: '1' };
   for (const [name, value] of Object.entries(podResources(spec, 'requests'))) {
     used[`requests.${name}`] = value;
-    const plain = ['cpu', 'memory', 'ephemeral-storage'].includes(name) || name.startsWith('hugepages-');
-    if (plain) used[name] = value;
+    const hasUnprefixedName = ['cpu', 'memory', 'ephemeral-storage'].includes(name) || name.startsWith('hugepages-');
+    if (hasUnprefixedName) used[name] = value;
   }
   for (const [name, value] of Object.entries(podResources(spec, 'limits')))
     if (isPodResource(`limits.${name}`)) used[`limits.${name}`] = value;
@@ -140,8 +140,8 @@ function hasPodLevelResources({ resources }: PodSpec): boolean {
 
 /** Returns the resources that a pod needs. Amounts in `spec.resources` replace those of the containers. */
 export function podResources(spec: PodSpec, which: 'requests' | 'limits'): Resources {
-  const podLevel = Object.entries(spec.resources?.[which] ?? {}).filter(([name]) => isPodLevelResource(name));
-  const amounts = { ...containerResources(spec, which), ...Object.fromEntries(podLevel) };
+  const podLevelAmounts = Object.entries(spec.resources?.[which] ?? {}).filter(([name]) => isPodLevelResource(name));
+  const amounts = { ...containerResources(spec, which), ...Object.fromEntries(podLevelAmounts) };
   // A resource without a limit stays unlimited.
   const overhead = Object.entries(spec.overhead ?? {}).filter(
     ([name]) => which === 'requests' || Object.hasOwn(amounts, name),
@@ -157,19 +157,19 @@ export function podResources(spec: PodSpec, which: 'requests' | 'limits'): Resou
 export function containerResources(spec: PodSpec, which: 'requests' | 'limits'): Resources {
   const resourcesOf = (container: Container): Resources => container.resources?.[which] ?? {};
   let sidecars: Resources = {};
-  let peak: Resources = {};
+  let initPeak: Resources = {};
   for (const container of spec.initContainers ?? []) {
     if (container.restartPolicy === 'Always') {
       sidecars = addResources(sidecars, resourcesOf(container));
-      peak = maxResources(peak, sidecars);
-    } else peak = maxResources(peak, addResources(sidecars, resourcesOf(container)));
+      initPeak = maxResources(initPeak, sidecars);
+    } else initPeak = maxResources(initPeak, addResources(sidecars, resourcesOf(container)));
   }
   // A pod that is not validated yet may lack `containers`.
   const runningTotal = (spec.containers ?? []).reduce(
     (sum, container) => addResources(sum, resourcesOf(container)),
     sidecars,
   );
-  return maxResources(runningTotal, peak);
+  return maxResources(runningTotal, initPeak);
 }
 
 function maxResources(a: Resources, b: Resources): Resources {
@@ -193,16 +193,16 @@ function serviceUsage({ spec }: Service): Resources {
 }
 
 function pvcUsage({ metadata, spec, status }: PersistentVolumeClaim): Resources {
-  const requested = spec?.resources?.requests?.storage ?? '0';
+  const requestedSize = spec?.resources?.requests?.storage ?? '0';
   const allocatedSize = status?.allocatedResources?.storage ?? '0';
   // If a PVC's request was lowered, the quota still charges the larger allocated size (KEP-1790).
-  const storage = roundUp(compareQuantities(allocatedSize, requested) > 0 ? allocatedSize : requested, '1');
+  const storage = roundUp(compareQuantities(allocatedSize, requestedSize) > 0 ? allocatedSize : requestedSize, '1');
   const className =
     metadata.annotations?.['volume.beta.kubernetes.io/storage-class'] ?? spec?.storageClassName;
-  const plain = { persistentvolumeclaims: '1', 'requests.storage': storage };
-  if ((className ?? '') === '') return plain;
+  const totals = { persistentvolumeclaims: '1', 'requests.storage': storage };
+  if ((className ?? '') === '') return totals;
   return {
-    ...plain,
+    ...totals,
     [`${className}${storageClassSuffix}persistentvolumeclaims`]: '1',
     [`${className}${storageClassSuffix}requests.storage`]: storage,
   };
@@ -223,7 +223,7 @@ export function matchesQuotaScopes(quota: ResourceQuota, kind: KindInfo, object:
     );
   if (kind.group !== '' || kind.resource !== 'pods') return false;
   const { spec } = object as Pod;
-  return spec !== undefined && requirements.every((requirement) => podInScope(requirement, spec));
+  return spec !== undefined && requirements.every((requirement) => isPodInScope(requirement, spec));
 }
 
 /** Returns the fields by which an update can move an object from one quota's scope to another's. */
@@ -241,7 +241,7 @@ function selectsClass(
   return classNames.some((name) => values.includes(name) === (operator === 'In'));
 }
 
-function podInScope(scope: ScopedResourceSelectorRequirement, spec: PodSpec): boolean {
+function isPodInScope(scope: ScopedResourceSelectorRequirement, spec: PodSpec): boolean {
   switch (scope.scopeName) {
     case 'Terminating':
       return (spec.activeDeadlineSeconds ?? -1) >= 0;
@@ -252,7 +252,7 @@ function podInScope(scope: ScopedResourceSelectorRequirement, spec: PodSpec): bo
     case 'NotBestEffort':
       return qosClass(spec) !== 'BestEffort';
     case 'CrossNamespacePodAffinity':
-      return reachesOtherNamespaces(spec);
+      return hasCrossNamespaceAffinity(spec);
     case 'PriorityClass':
       return selectsClass(scope, spec.priorityClassName ? [spec.priorityClassName] : []);
     default:
@@ -260,7 +260,7 @@ function podInScope(scope: ScopedResourceSelectorRequirement, spec: PodSpec): bo
   }
 }
 
-function reachesOtherNamespaces({ affinity }: PodSpec): boolean {
+function hasCrossNamespaceAffinity({ affinity }: PodSpec): boolean {
   const terms: PodAffinityTerm[] = [affinity?.podAffinity, affinity?.podAntiAffinity].flatMap((rules) => [
     ...(rules?.requiredDuringSchedulingIgnoredDuringExecution ?? []),
     ...(rules?.preferredDuringSchedulingIgnoredDuringExecution ?? []).map((term) => term.podAffinityTerm),

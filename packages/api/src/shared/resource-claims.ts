@@ -14,7 +14,7 @@ export const allocatedClaimFinalizer = 'resource.kubernetes.io/delete-protection
  * the name is in the pod's status, and the result is undefined until the claim is created. A result without a
  * name means that the pod needs no claim.
  */
-export function resourceClaimSource(
+export function resolveResourceClaim(
   { status }: Pod,
   entry: PodResourceClaim,
 ): { readonly resourceClaimName?: string } | undefined {

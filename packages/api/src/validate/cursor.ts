@@ -7,7 +7,7 @@ import { fieldErrors } from '../status-errors.js';
 import type { Versioned } from '../version.js';
 import type { Format } from './formats.js';
 
-type Present<T, K extends keyof T> = NonNullable<T[K]>;
+type FieldValue<T, K extends keyof T> = NonNullable<T[K]>;
 type Item<T> = T extends readonly (infer I)[] ? I : never;
 
 /**
@@ -104,22 +104,22 @@ export class Cursor<T> {
   }
 
   /** Returns the cursor of a field, whether or not it is set. */
-  at<K extends keyof T & string>(name: K): Cursor<Present<T, K>> {
+  at<K extends keyof T & string>(name: K): Cursor<FieldValue<T, K>> {
     const value: T[K] | undefined = this.value?.[name];
-    return new Cursor<Present<T, K>>(value ?? undefined, name, this);
+    return new Cursor<FieldValue<T, K>>(value ?? undefined, name, this);
   }
 
   /** Returns the cursor of a field, or undefined if it is not set. */
-  ifSet<K extends keyof T & string>(name: K): Cursor<Present<T, K>> | undefined {
+  ifSet<K extends keyof T & string>(name: K): Cursor<FieldValue<T, K>> | undefined {
     const value: T[K] | undefined = this.value?.[name];
-    return value === undefined ? undefined : new Cursor<Present<T, K>>(value ?? undefined, name, this);
+    return value === undefined ? undefined : new Cursor<FieldValue<T, K>>(value ?? undefined, name, this);
   }
 
   /**
    * Returns the cursor of a required field. If the field is absent, an empty string or an empty list, reports
    * "Required value" and returns undefined.
    */
-  requireField<K extends keyof T & string>(name: K, detail = ''): Cursor<Present<T, K>> | undefined {
+  requireField<K extends keyof T & string>(name: K, detail = ''): Cursor<FieldValue<T, K>> | undefined {
     const field = this.at(name);
     const { value } = field;
     if (value !== undefined && value !== '' && !(Array.isArray(value) && value.length === 0)) return field;
@@ -128,7 +128,7 @@ export class Cursor<T> {
   }
 
   /** Returns the items of the list in a field. */
-  itemsAt<K extends keyof T & string>(name: K): readonly Cursor<Item<Present<T, K>>>[] {
+  itemsAt<K extends keyof T & string>(name: K): readonly Cursor<Item<FieldValue<T, K>>>[] {
     return this.ifSet(name)?.items() ?? noItems;
   }
 
@@ -231,7 +231,7 @@ export class Cursor<T> {
 
   /** Reports a duplicate if the key is already in `seenKeys`. Adds the key to `seenKeys`. */
   unique(seenKeys: Set<unknown>, key: unknown = this.value ?? ''): boolean {
-    if (!repeats(seenKeys, key)) return true;
+    if (!wasSeenBefore(seenKeys, key)) return true;
     this.duplicate();
     return false;
   }
@@ -273,6 +273,6 @@ export class Cursor<T> {
 }
 
 /** Adds the key to `seenKeys`, and returns whether it was already there. */
-export function repeats<K>(seenKeys: Set<K>, key: K): boolean {
+export function wasSeenBefore<K>(seenKeys: Set<K>, key: K): boolean {
   return seenKeys.size === seenKeys.add(key).size;
 }

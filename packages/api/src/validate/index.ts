@@ -29,8 +29,8 @@ export function validate(
       ...builtInErrors(cluster, kind, old, undefined, ''),
       ...builtInErrors(cluster, kind, old, old, subresource),
     ];
-    const preexisting = new Set(oldErrors.map(textOf));
-    errors = errors.filter((error) => !preexisting.has(textOf(error)));
+    const oldMessages = new Set(oldErrors.map(textOf));
+    errors = errors.filter((error) => !oldMessages.has(textOf(error)));
   }
   if (kind.custom === undefined) return errors;
   const schemaErrors = kind.custom.validate(object, old, { subresource, warn });

@@ -58,7 +58,7 @@ function nanosOf(amount: string): bigint {
   return parseQuantity(amount)?.nanos ?? 0n;
 }
 
-export const resourceName: Format = (name) => {
+export const resourceNameFormat: Format = (name) => {
   const details = qualifiedName(name);
   if (details.length > 0 || name.includes('/') || name === 'storage' || isQuotaResource(name)) return details;
   return ['must be a standard resource type or fully qualified'];
@@ -66,7 +66,7 @@ export const resourceName: Format = (name) => {
 
 export const containerResourceFormat: Format = (name) => {
   if (containerResourceNames.includes(name)) return [];
-  const details = resourceName(name);
+  const details = resourceNameFormat(name);
   if (!name.includes('/') && !isHugePage(name)) details.push('must be a standard resource for containers');
   if (!isNativeResource(name) && !isExtendedResource(name))
     details.push("doesn't follow extended resource name standard");

@@ -62,14 +62,14 @@ export function microTimestamp(ms: number): string {
   return new Date(ms).toISOString().replace('Z', '000Z');
 }
 
-const rfc3339 = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.(\d{1,9}))?(?:Z|[+-]\d\d:\d\d)$/;
+const rfc3339Pattern = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.(\d{1,9}))?(?:Z|[+-]\d\d:\d\d)$/;
 
 /**
  * Converts an RFC 3339 time to Kubernetes' form: UTC, in whole seconds or with six decimals.
  * Returns undefined if it is invalid.
  */
 export function canonicalTime(text: string, isMicro: boolean): string | undefined {
-  const match = rfc3339.exec(text);
+  const match = rfc3339Pattern.exec(text);
   const ms = Date.parse(text);
   if (match === null || Number.isNaN(ms)) return undefined;
   const seconds = timestamp(ms);

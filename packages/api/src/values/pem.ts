@@ -7,7 +7,7 @@ export interface PemBlock {
 }
 
 /** Returns the blocks in base64-encoded data. Like Go, it skips other text and malformed blocks. */
-export function pemBlocks(base64Pem: string): PemBlock[] {
+export function parsePemBlocks(base64Pem: string): PemBlock[] {
   const parts = Buffer.from(base64Pem, 'base64')
     .toString('latin1')
     .split(/^(?=-----BEGIN )/m);

@@ -34,11 +34,11 @@ const cacheSizeMax = 1_000;
 export function parseQuantity(input: string): Quantity | undefined {
   const cachedQuantity = cache.get(input);
   if (cachedQuantity !== undefined) return cachedQuantity;
-  const parsed = parseUncached(input);
-  if (parsed === undefined) return undefined;
+  const quantity = parseUncached(input);
+  if (quantity === undefined) return undefined;
   if (cache.size >= cacheSizeMax) cache.clear();
-  cache.set(input, parsed);
-  return parsed;
+  cache.set(input, quantity);
+  return quantity;
 }
 
 function parseUncached(input: string): Quantity | undefined {
@@ -140,6 +140,6 @@ export function roundUp(text: string, unit: '1m' | '1'): string {
   const stepNanos = unit === '1' ? nanosPerUnit : 1_000_000n;
   const nanos = parseQuantity(text)?.nanos ?? 0n;
   if (nanos % stepNanos === 0n) return text;
-  const rounded = (nanos / stepNanos + (nanos < 0n ? -1n : 1n)) * stepNanos;
-  return text.includes('e') ? exponentText(rounded) : decimalText(rounded);
+  const roundedNanos = (nanos / stepNanos + (nanos < 0n ? -1n : 1n)) * stepNanos;
+  return text.includes('e') ? exponentText(roundedNanos) : decimalText(roundedNanos);
 }

@@ -27,22 +27,22 @@ export function compilePattern(source: string, { prefersLongest = false } = {}):
   const key = (prefersLongest ? 'L' : 'F') + source;
   const cacheEntry = cache.get(key);
   if (cacheEntry !== undefined) return cacheEntry.pattern;
-  const size = programSize(source);
+  const size = estimateProgramSize(source);
   if (size > programSizeMax)
     throw new SyntaxError(
       `expression too large: repetitions make about ${size} instructions of it; ${programSizeMax} are allowed`,
     );
-  const pattern = compileRe2(source, prefersLongest ? RE2JS.LONGEST_MATCH : 0);
+  const re2 = compileRe2(source, prefersLongest ? RE2JS.LONGEST_MATCH : 0);
   const compiledPattern: Pattern = {
-    test: (text) => pattern.matcher(text).find(),
+    test: (text) => re2.matcher(text).find(),
     findAll: (text, max) => {
-      const matcher = pattern.matcher(text);
+      const matcher = re2.matcher(text);
       const matches: string[] = [];
       while ((max < 0 || matches.length < max) && matcher.find()) matches.push(matcher.group() ?? '');
       return matches;
     },
     replace: (text, replacement) => {
-      const matcher = pattern.matcher(text);
+      const matcher = re2.matcher(text);
       let [result, previousEnd, index] = ['', 0, 0];
       while (matcher.find()) {
         // As in Go, an empty match directly after the previous match is skipped.
@@ -64,7 +64,7 @@ export function compilePattern(source: string, { prefersLongest = false } = {}):
   return compiledPattern;
 }
 
-/** Splits a pattern into the tokens that `programSize` counts. */
+/** Splits a pattern into the tokens that `estimateProgramSize` counts. */
 const tokenPattern = new RegExp(
   [
     /\{(\d{1,9})(,(\d{0,9}))?\}/, // a quantifier
@@ -82,7 +82,7 @@ const tokenPattern = new RegExp(
  * Estimates the number of RE2's instructions. RE2 unrolls `{n,m}` repetitions, so nested repetitions multiply
  * the size.
  */
-export function programSize(source: string): number {
+export function estimateProgramSize(source: string): number {
   if (source.length > programSizeMax) return source.length;
   // For each open group, `last` is the size of its last element, which a quantifier may multiply, and
   // `before` is the total size of the earlier elements.

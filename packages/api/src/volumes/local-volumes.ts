@@ -21,10 +21,10 @@ export async function localVolumeFolder(
   root: string | undefined,
   disk: { exists(path: string): Promise<boolean> },
 ): Promise<string> {
-  const recorded = spec?.hostPath?.path ?? '';
+  const specPath = spec?.hostPath?.path ?? '';
   const volumePath = `${root}/${metadata.name}`;
-  if (root === undefined || volumePath === recorded) return recorded;
+  if (root === undefined || volumePath === specPath) return specPath;
   if (await disk.exists(volumePath)) return volumePath;
   const isInDefaultFolder = metadata.annotations?.[inDefaultFolderAnnotation] === 'true';
-  return isInDefaultFolder && !(await disk.exists(recorded)) ? volumePath : recorded;
+  return isInDefaultFolder && !(await disk.exists(specPath)) ? volumePath : specPath;
 }

@@ -1,7 +1,7 @@
 // The API warnings (`Warning` response headers) for Nodes, ServiceAccounts, Secrets and RuntimeClasses.
 
 import type { Node, RuntimeClass, Secret, ServiceAccount } from '../generated/types.js';
-import { pemBlocks } from '../values/pem.js';
+import { parsePemBlocks } from '../values/pem.js';
 import type { Warner } from './contract.js';
 import { cidrWarnings } from './network.js';
 import { deprecatedLabelWarnings } from './node-labels.js';
@@ -27,7 +27,7 @@ export const serviceAccountWarner: Warner<ServiceAccount> = {
 export const secretWarner: Warner<Secret> = {
   *warnings({ fields: { type, data } }) {
     if (type !== 'kubernetes.io/tls') return;
-    const typesIn = (key: string) => pemBlocks(data?.[key] ?? '').map((block) => block.type);
+    const typesIn = (key: string) => parsePemBlocks(data?.[key] ?? '').map((block) => block.type);
     const problem = missingCertificateText(typesIn('tls.crt')) ?? missingKeyText(typesIn('tls.key'));
     if (problem !== undefined) yield `tls: ${problem}`;
   },

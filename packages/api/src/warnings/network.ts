@@ -101,7 +101,7 @@ export const sliceWarner: Warner<EndpointSlice> = {
   },
 };
 
-export const policyWarner: Warner<NetworkPolicy> = {
+export const networkPolicyWarner: Warner<NetworkPolicy> = {
   warnings(object) {
     const spec = object.at('spec');
     const peers = [

@@ -1,6 +1,6 @@
 import type { Affinity, Container, ContainerPort, PodSpec, PodTemplateSpec } from '../generated/types.js';
 import { deepEqual } from '../json/json.js';
-import { type Cursor, repeats } from '../validate/cursor.js';
+import { type Cursor, wasSeenBefore } from '../validate/cursor.js';
 import {
   profileFromAnnotation,
   appArmorPrefix,
@@ -8,7 +8,7 @@ import {
   seccompPrefix,
 } from '../validate/pod/annotations.js';
 import { allContainers } from '../validate/pod/containers.js';
-import { preferredTerms, requiredTerms } from '../validate/pod/scheduling.js';
+import { preferredTermsField, requiredTermsField } from '../validate/pod/scheduling.js';
 import { ipWarnings } from './network.js';
 import { deprecatedLabelWarnings, nodeTermWarnings } from './node-labels.js';
 import { overlapWarnings } from './overlaps.js';
@@ -59,8 +59,8 @@ export function* podWarnings(pod: Cursor<PodTemplateSpec>): Iterable<string> {
 function* placementWarnings(spec: Cursor<PodSpec>): Iterable<string> {
   for (const [key] of spec.at('nodeSelector').entries()) yield* deprecatedLabelWarnings(key, '');
   const affinity = spec.at('affinity').at('nodeAffinity');
-  for (const term of affinity.at(requiredTerms).itemsAt('nodeSelectorTerms')) yield* nodeTermWarnings(term);
-  for (const term of affinity.itemsAt(preferredTerms)) yield* nodeTermWarnings(term.at('preference'));
+  for (const term of affinity.at(requiredTermsField).itemsAt('nodeSelectorTerms')) yield* nodeTermWarnings(term);
+  for (const term of affinity.itemsAt(preferredTermsField)) yield* nodeTermWarnings(term.at('preference'));
   for (const constraint of spec.itemsAt('topologySpreadConstraints')) {
     yield* deprecatedLabelWarnings(constraint.at('topologyKey'));
     if (!constraint.fields.labelSelector) yield `${constraint.path}.${nullSelectorText}`;
@@ -70,8 +70,8 @@ function* placementWarnings(spec: Cursor<PodSpec>): Iterable<string> {
 function podAffinityWarnings(affinity: Cursor<Affinity>): string[] {
   return [affinity.at('podAffinity'), affinity.at('podAntiAffinity')]
     .flatMap((rules) => [
-      ...rules.itemsAt(requiredTerms),
-      ...rules.itemsAt(preferredTerms).map((term) => term.at('podAffinityTerm')),
+      ...rules.itemsAt(requiredTermsField),
+      ...rules.itemsAt(preferredTermsField).map((term) => term.at('podAffinityTerm')),
     ])
     .filter(({ fields }) => fields.labelSelector === undefined)
     .map(({ path }) => `${path}.${nullSelectorText}`);
@@ -80,10 +80,10 @@ function podAffinityWarnings(affinity: Cursor<Affinity>): string[] {
 function* duplicateWarnings(spec: Cursor<PodSpec>): Iterable<string> {
   const [seenIps, seenNames] = [new Set(), new Set()];
   for (const ip of spec.itemsAt('hostAliases').map((alias) => alias.at('ip')))
-    if (repeats(seenIps, ip.text)) yield `${ip.path}: duplicate ip "${ip.text}"`;
+    if (wasSeenBefore(seenIps, ip.text)) yield `${ip.path}: duplicate ip "${ip.text}"`;
   const secrets = spec.itemsAt('imagePullSecrets').map((secret) => secret.at('name'));
   for (const name of secrets)
-    if (repeats(seenNames, name.text)) yield `${name.path}: duplicate name "${name.text}"`;
+    if (wasSeenBefore(seenNames, name.text)) yield `${name.path}: duplicate name "${name.text}"`;
   for (const name of secrets) if (name.text === '') yield `${name.path}: invalid empty name ""`;
 }
 
@@ -110,7 +110,7 @@ function* variableWarnings(container: Cursor<Container>): Iterable<string> {
   const seenNames = new Set();
   for (const variable of container.itemsAt('env')) {
     const { name, value = '' } = variable.fields;
-    if (!repeats(seenNames, name)) continue;
+    if (!wasSeenBefore(seenNames, name)) continue;
     const extendsItself = value.includes(`$(${name})`) && value !== `$(${name})`;
     if (!extendsItself)
       yield `${variable.path}: hides previous definition of "${name}", which may be dropped when using apply`;

@@ -36,7 +36,7 @@ const mistakes: readonly Mistake[] = [
  * Runs a parser, and replaces its UserFileError if the text has one of these mistakes. The parser gets the
  * text without the byte order marks that remain when files are joined.
  */
-export function parsePasted<T>(input: string, parse: (text: string) => T): T {
+export function parseWithPasteHints<T>(input: string, parse: (text: string) => T): T {
   const text = input.replace(/^\ufeff/gm, '');
   const indentationError = specialSpace.test(text) ? findFirstMistake(text, [specialSpaceIndentation]) : undefined;
   if (indentationError !== undefined) throw indentationError;

@@ -133,9 +133,9 @@ function withoutLines(outline: YamlOutline, { start, end }: Span): string {
 /** Also removes the comma before the item, or the comma after it if it is the first item. */
 function withoutFlowItem({ source, syntax }: YamlOutline, { start, end }: Span): string {
   const text = source.slice(0, start) + source.slice(end);
-  const previous = syntax.slice(0, start).trimEnd().length - 1;
+  const previousPosition = syntax.slice(0, start).trimEnd().length - 1;
   const nextPosition = start + syntax.slice(end).search(/\S/);
-  const commaPosition = [previous, nextPosition].find((position) => text[position] === ',');
+  const commaPosition = [previousPosition, nextPosition].find((position) => text[position] === ',');
   return commaPosition === undefined ? text : text.slice(0, commaPosition) + text.slice(commaPosition + 1);
 }
 

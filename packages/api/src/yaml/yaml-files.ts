@@ -6,13 +6,13 @@
 import { UserFileError } from '@kubelab/world/user-file';
 import type { KubeObject } from '../contract.js';
 import { isKubeObject, isObject } from '../json/json.js';
-import { parsePasted } from './pasted-text.js';
+import { parseWithPasteHints } from './pasted-text.js';
 import { lineOfField, yamlNodes } from './yaml-nodes.js';
 import { firstDocument, parseDocuments } from './yaml-parser.js';
 
 /** Parses a configuration. Like in Kubernetes, further documents are ignored. */
 export function parseFirstDocument(text: string): unknown {
-  return parsePasted(firstDocument(text), parseDocuments)[0];
+  return parseWithPasteHints(firstDocument(text), parseDocuments)[0];
 }
 
 /**
@@ -21,7 +21,7 @@ export function parseFirstDocument(text: string): unknown {
  * objects.
  */
 export function parseManifests(input: string, isWanted = (_value: unknown) => true): KubeObject[] {
-  return parsePasted(input, (text) => extractManifests(withDocumentMarkers(text), isWanted));
+  return parseWithPasteHints(input, (text) => extractManifests(withDocumentMarkers(text), isWanted));
 }
 
 function extractManifests(text: string, isWanted: (value: unknown) => boolean): KubeObject[] {

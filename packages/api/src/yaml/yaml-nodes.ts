@@ -67,7 +67,7 @@ export function lineOfField(root: YamlNode, path: string): number {
 
 class NodeReader {
   readonly #text: string;
-  readonly #parsed: ReturnType<typeof parseValidatedEvents>;
+  readonly #parseResult: ReturnType<typeof parseValidatedEvents>;
   readonly #anchors = new Map<string, YamlNode>();
   readonly #lineEnds: readonly number[];
   #eventIndex = 0;
@@ -75,8 +75,8 @@ class NodeReader {
   #line = 1;
 
   constructor(text: string) {
-    this.#parsed = parseValidatedEvents(text);
-    this.#text = this.#parsed.source;
+    this.#parseResult = parseValidatedEvents(text);
+    this.#text = this.#parseResult.source;
     this.#lineEnds = Array.from(this.#text.matchAll(/\r(?!\n)|\n/g), ({ index }) => index);
   }
 
@@ -88,7 +88,7 @@ class NodeReader {
 
   #take(): Event | undefined {
     this.#eventIndex += 1;
-    return this.#parsed.events[this.#eventIndex - 1];
+    return this.#parseResult.events[this.#eventIndex - 1];
   }
 
   /** Reads nodes up to the end of the open document, list or map. */
@@ -119,7 +119,7 @@ class NodeReader {
     const isBlock = style === SCALAR_STYLE_LITERAL_BLOCK || style === SCALAR_STYLE_FOLDED_BLOCK;
     // The line of a block is that of its `|` or `>`.
     const line = this.#advanceTo(isBlock ? valueStart - 1 : valueStart);
-    const value = this.#parsed.scalarValues[this.#scalarIndex];
+    const value = this.#parseResult.scalarValues[this.#scalarIndex];
     this.#scalarIndex += 1;
     const spelling = typeof value === 'string' ? '' : getScalarValue(this.#text, event);
     const isAmbiguous = /^(y|yes|n|no|on|off)$/i.test(spelling) || /_|^[-+]?0[bBOX]|^[-+]0[ox]/.test(spelling);

@@ -25,7 +25,7 @@ import {
 } from 'js-yaml';
 import { parseExactNumber } from '../json/exact-json.js';
 import { deepClone, depthMax, isDeeperThan } from '../json/json.js';
-import { parsePasted } from './pasted-text.js';
+import { parseWithPasteHints } from './pasted-text.js';
 
 export const numberPattern = /^[-+]?(0b[01][01_]*|0o[0-7][0-7_]*|0x[\da-f][\da-f_]*|\d[\d_]*(\.[\d_]*)?)$/i;
 
@@ -75,7 +75,7 @@ export function parseDocuments(text: string, duplicates?: string[]): unknown[] {
  * `y` and `on` do not count as repeated here, although both mean true.
  */
 export function parseValidatedEvents(text: string) {
-  const { source, events } = parsePasted(text, (cleanText) => {
+  const { source, events } = parseWithPasteHints(text, (cleanText) => {
     const parsed = parseEventsLeniently(cleanText);
     constructValues(
       parsed,
@@ -90,7 +90,7 @@ export function parseValidatedEvents(text: string) {
  * Returns the value of each scalar, by wrapping each scalar in a separate document. All documents go to the
  * library in one call, because each call has a high fixed cost.
  */
-function scalarValuesOf({ source, events }: Parsed): unknown[] {
+function scalarValuesOf({ source, events }: ParsedEvents): unknown[] {
   const schema = new Schema([...scalarTags, seqTag, mapTag, ...unknownTags]);
   const popEvent: Event = { type: EVENT_POP };
   const documents: Event[] = [];
@@ -110,7 +110,7 @@ function scalarValuesOf({ source, events }: Parsed): unknown[] {
  * Events refer to positions in `source`, which may have added indentation, but has the same line numbers as
  * the original text.
  */
-interface Parsed {
+interface ParsedEvents {
   readonly source: string;
   readonly events: Event[];
 }
@@ -120,14 +120,14 @@ interface Parsed {
  * text.
  */
 const passesMax = 500;
-const repeatedCharactersMax = 4 * 2 ** 20;
+const reparsedCharactersMax = 4 * 2 ** 20;
 
 /**
  * go-yaml ignores indentation within brackets and quotes, and many manifests close a list with a `]` below
  * its key. js-yaml rejects such a line, so this function indents the line and parses again. The meaning stays
  * the same.
  */
-function parseEventsLeniently(text: string): Parsed {
+function parseEventsLeniently(text: string): ParsedEvents {
   let source = text;
   let indentation: string | undefined;
   for (let pass = 1; ; pass += 1) {
@@ -136,7 +136,7 @@ function parseEventsLeniently(text: string): Parsed {
       return { source, events: parseEvents(source, { maxDepth: depthMax + 2 }) };
     } catch (error) {
       if (!(error instanceof YAMLException)) throw error;
-      const mayRetry = pass < passesMax && pass * source.length < repeatedCharactersMax;
+      const mayRetry = pass < passesMax && pass * source.length < reparsedCharactersMax;
       indentation ??= deepestIndentation(text);
       const indentedSource = mayRetry ? withIndentedLine(source, error, indentation) : undefined;
       if (indentedSource === undefined) throw toUserFileError(error);
@@ -165,7 +165,7 @@ function deepestIndentation(text: string): string {
   return ' '.repeat(width + 1);
 }
 
-function constructValues({ source, events }: Parsed, scalars: typeof scalarTags, duplicates?: string[]): unknown[] {
+function constructValues({ source, events }: ParsedEvents, scalars: typeof scalarTags, duplicates?: string[]): unknown[] {
   // The library's duplicate key error does not name the key, so this variable records the last key that was
   // looked up.
   let lastKey = '';

@@ -7,7 +7,7 @@ const reservedWords = /^(y|yes|n|no|on|off|true|false|null|~|e[-+]?\d+)$/i;
  * Strings that need no quotes: they begin with a letter, `_` or `/`, and contain no YAML syntax such as `: `,
  * ` #`, brackets and quotes.
  */
-const plainScalar = /^[A-Za-z_/][\w./@%+=()-]*(?:[:,][\w./@%+=()-]+|[ ]+[\w./@%+=()-]+)*$/;
+const plainScalarPattern = /^[A-Za-z_/][\w./@%+=()-]*(?:[:,][\w./@%+=()-]+|[ ]+[\w./@%+=()-]+)*$/;
 /**
  * Multi-line strings that can be written as a block scalar: all characters are printable, and the first line
  * is not indented. Other strings, such as those with tabs, are quoted.
@@ -100,7 +100,7 @@ function formatBlockScalar(text: string, indent: string): string {
 
 /** A JSON string is a valid YAML string in double quotes. */
 function quoteIfNeeded(text: string): string {
-  if (plainScalar.test(text) && !reservedWords.test(text)) return text;
+  if (plainScalarPattern.test(text) && !reservedWords.test(text)) return text;
   const escapeCharacter = (character: string) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
   return JSON.stringify(text).replace(invisibleCharacters, escapeCharacter);
 }

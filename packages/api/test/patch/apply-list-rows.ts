@@ -1,5 +1,5 @@
 import { deploymentKind, podKind, serviceKind } from '../../src/index.js';
-import { apply, withData, withFinalizers, withContainerNames, pod, ports, type ApplyCase, template, update } from './apply-steps.js';
+import { apply, withData, withFinalizers, withContainerNames, pod, withPorts, type ApplyCase, template, update } from './apply-steps.js';
 
 const pathA = '.spec.containers[name="a"]';
 const pathB = '.spec.containers[name="b"]';
@@ -92,11 +92,11 @@ export const listRows: readonly ApplyCase[] = [
     name: 'a key of two fields, one with a default',
     kind: serviceKind,
     steps: [
-      apply('one', ports({ port: 80, protocol: 'TCP', targetPort: 1 })),
-      apply('two', ports({ port: 80, protocol: 'UDP', targetPort: 2 })),
-      apply('three', ports({ port: 80, nodePort: 30000 })),
+      apply('one', withPorts({ port: 80, protocol: 'TCP', targetPort: 1 })),
+      apply('two', withPorts({ port: 80, protocol: 'UDP', targetPort: 2 })),
+      apply('three', withPorts({ port: 80, nodePort: 30000 })),
     ],
-    expected: ports(
+    expected: withPorts(
       { port: 80, protocol: 'TCP', targetPort: 1, nodePort: 30000 },
       { port: 80, protocol: 'UDP', targetPort: 2 },
     ),
@@ -104,8 +104,8 @@ export const listRows: readonly ApplyCase[] = [
   {
     name: 'changing the key of an item replaces the item',
     kind: serviceKind,
-    steps: [apply('one', ports({ port: 80, name: 'web' })), apply('one', ports({ port: 81, name: 'web' }))],
-    expected: ports({ port: 81, name: 'web' }),
+    steps: [apply('one', withPorts({ port: 80, name: 'web' })), apply('one', withPorts({ port: 81, name: 'web' }))],
+    expected: withPorts({ port: 81, name: 'web' }),
   },
   {
     name: 'each value of a set has its own owners',

@@ -44,6 +44,6 @@ export const withLabels = (values: Readonly<Record<string, string>>) => ({ metad
 export const withFinalizers = (...values: readonly string[]) => ({ metadata: { finalizers: values } });
 export const pod = (...containers: readonly object[]) => ({ spec: { containers } });
 export const withContainerNames = (...names: string[]) => pod(...names.map((name) => ({ name })));
-export const ports = (...servicePorts: readonly object[]) => ({ spec: { ports: servicePorts } });
+export const withPorts = (...servicePorts: readonly object[]) => ({ spec: { ports: servicePorts } });
 export const deploymentWith = (spec: object) => ({ spec });
 export const template = (spec: object) => ({ spec: { template: { spec } } });

@@ -38,7 +38,7 @@ const orderCases: readonly (readonly [live: string, intent: string, result: stri
 
 const orderRows: readonly ApplyCase[] = orderCases.flatMap(([live, intent, result]): ApplyCase[] => {
   const splitNames = (text: string) => text.split(' ').filter((name) => name !== '');
-  const qualified = (...names: string[]) => names.map((name) => `x/${name}`);
+  const finalizerNames = (...names: string[]) => names.map((name) => `x/${name}`);
   return [
     {
       name: `items [${live}] with [${intent}] stand as [${result}]`,
@@ -49,10 +49,10 @@ const orderRows: readonly ApplyCase[] = orderCases.flatMap(([live, intent, resul
     {
       name: `values [${live}] with [${intent}] stand as [${result}]`,
       steps: [
-        update('u', withFinalizers(...qualified(...splitNames(live)))),
-        apply('m', withFinalizers(...qualified(...splitNames(intent)))),
+        update('u', withFinalizers(...finalizerNames(...splitNames(live)))),
+        apply('m', withFinalizers(...finalizerNames(...splitNames(intent)))),
       ],
-      expected: { metadata: { name: 'x', finalizers: qualified(...splitNames(result)) } },
+      expected: { metadata: { name: 'x', finalizers: finalizerNames(...splitNames(result)) } },
     },
   ];
 });

@@ -72,20 +72,20 @@ t.test('a field that its only manager leaves out is removed', async (t) => {
 });
 
 t.test('a struct that its only manager omits is removed with its defaults', async (t) => {
-  const podOf = (container: object) => ({
+  const podWith = (container: object) => ({
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name: 'p' },
     spec: { containers: [{ name: 'c', image: 'i', ...container }] },
   });
-  const port = { path: '/', port: 80 };
-  const appliedObject = apply(podKind, 'a', undefined, podOf({ readinessProbe: { httpGet: port } }));
-  const probe = { httpGet: { ...port, scheme: 'HTTP' }, periodSeconds: 10 };
+  const httpAction = { path: '/', port: 80 };
+  const appliedObject = apply(podKind, 'a', undefined, podWith({ readinessProbe: { httpGet: httpAction } }));
+  const probe = { httpGet: { ...httpAction, scheme: 'HTTP' }, periodSeconds: 10 };
   const { metadata } = appliedObject;
-  const live = { ...podOf({ readinessProbe: probe }), metadata };
-  t.strictSame(apply(podKind, 'a', live, podOf({})).spec, podOf({}).spec);
-  const shared = update(podKind, 'b', live, podOf({ readinessProbe: { ...probe, periodSeconds: 5 } }));
-  t.match(apply(podKind, 'a', shared, podOf({})).spec, {
+  const live = { ...podWith({ readinessProbe: probe }), metadata };
+  t.strictSame(apply(podKind, 'a', live, podWith({})).spec, podWith({}).spec);
+  const shared = update(podKind, 'b', live, podWith({ readinessProbe: { ...probe, periodSeconds: 5 } }));
+  t.match(apply(podKind, 'a', shared, podWith({})).spec, {
     containers: [{ readinessProbe: { periodSeconds: 5 } }],
   });
 });
@@ -186,9 +186,9 @@ t.test('an item that its first owner abandons keeps only the fields of its other
 });
 
 t.test('a port without a protocol matches the live port with the default protocol', async (t) => {
-  const ports = (...servicePorts: object[]) => ({ metadata: { name: 's' }, spec: { ports: servicePorts } });
-  const afterFirst = apply(serviceKind, 'one', undefined, ports({ port: 80, protocol: 'TCP', targetPort: 1 }));
-  const afterSecond = apply(serviceKind, 'one', afterFirst, ports({ port: 80, targetPort: 2 }));
+  const serviceWithPorts = (...servicePorts: object[]) => ({ metadata: { name: 's' }, spec: { ports: servicePorts } });
+  const afterFirst = apply(serviceKind, 'one', undefined, serviceWithPorts({ port: 80, protocol: 'TCP', targetPort: 1 }));
+  const afterSecond = apply(serviceKind, 'one', afterFirst, serviceWithPorts({ port: 80, targetPort: 2 }));
   t.match(afterSecond.spec, { ports: [{ port: 80, targetPort: 2 }] });
   t.equal(JSON.stringify(afterSecond.spec).match(/"port":80/g)?.length, 1);
 });
@@ -214,9 +214,9 @@ t.test('each value of a set belongs to the manager that applied it', async (t) =
 });
 
 t.test('a duplicate key in an applied list is refused', async (t) => {
-  const ports = (...servicePorts: object[]) => ({ metadata: { name: 's' }, spec: { ports: servicePorts } });
-  const twice = ports({ port: 80, name: 'a' }, { port: 80, protocol: 'TCP', name: 'b' });
-  const afterFirst = apply(serviceKind, 'one', undefined, ports({ port: 80 }));
+  const serviceWithPorts = (...servicePorts: object[]) => ({ metadata: { name: 's' }, spec: { ports: servicePorts } });
+  const twice = serviceWithPorts({ port: 80, name: 'a' }, { port: 80, protocol: 'TCP', name: 'b' });
+  const afterFirst = apply(serviceKind, 'one', undefined, serviceWithPorts({ port: 80 }));
   const expectedError =
     '500 failed to create typed patch object (/s; /v1, Kind=Service): .spec.ports: duplicate entries for key [port=80,protocol="TCP"]';
   t.equal(

@@ -20,7 +20,7 @@ function seededRandom(seed: number): (max: number) => number {
 }
 
 /** Generates field paths from only two field names, so that one path is often a prefix of another. */
-function randomMembers(randomInt: (max: number) => number): string[][] {
+function randomPaths(randomInt: (max: number) => number): string[][] {
   return Array.from({ length: randomInt(6) }, () =>
     Array.from({ length: 1 + randomInt(3) }, () => `f:${'ab'[randomInt(2)] ?? 'a'}`),
   );
@@ -39,9 +39,9 @@ function setOf(pathList: readonly (readonly string[])[]): FieldSet {
 t.test('operations on field sets give the same results as on sets of paths', async (t) => {
   for (let seed = 1; seed <= 3000; seed += 1) {
     const randomInt = seededRandom(seed);
-    const [leftPaths, right] = [randomMembers(randomInt), randomMembers(randomInt)];
-    const [a, b] = [setOf(leftPaths), setOf(right)];
-    const [pathsInA, pathsInB] = [uniqueSortedPaths(leftPaths), uniqueSortedPaths(right)];
+    const [leftPaths, rightPaths] = [randomPaths(randomInt), randomPaths(randomInt)];
+    const [a, b] = [setOf(leftPaths), setOf(rightPaths)];
+    const [pathsInA, pathsInB] = [uniqueSortedPaths(leftPaths), uniqueSortedPaths(rightPaths)];
     const expected = {
       itself: pathsInA,
       union: [...new Set([...pathsInA, ...pathsInB])].sort(),
@@ -85,8 +85,8 @@ t.test('differences between two objects are listed by item and field', async (t)
   t.strictSame(memberPaths(removed), []);
   t.strictSame(
     uniqueSortedPaths(
-      memberPaths(compareObjects(podKind.schema, oldPod, podWith({ name: 'a', image: '1' })).removed).map((p) => [
-        pathText(p),
+      memberPaths(compareObjects(podKind.schema, oldPod, podWith({ name: 'a', image: '1' })).removed).map((path) => [
+        pathText(path),
       ]),
     ),
     [

@@ -87,15 +87,15 @@ t.test('invalid managedFields from a client do not break the next apply', async 
 t.test('a client may overwrite managedFields, but only with valid entries', async (t) => {
   const live = update(configMapKind, 'kubectl-client-side-apply', undefined, configMapWith({ a: '1' }));
   const entry = { ...live.metadata.managedFields?.[0], manager: 'kubectl', operation: 'Apply' as const };
-  const rewrite = (managedFields: object[]) => {
+  const overwriteManagedFields = (managedFields: object[]) => {
     const updatedObject = structuredClone(live);
     updatedObject.metadata.managedFields = managedFields;
     trackUpdate(writeContext(configMapKind, 'kubectl', 1), live, updatedObject);
     return managersOf(updatedObject);
   };
-  t.strictSame(rewrite([entry]), ['kubectl Apply']);
+  t.strictSame(overwriteManagedFields([entry]), ['kubectl Apply']);
   t.strictSame(
-    rewrite([{ manager: 'kubectl' }]),
+    overwriteManagedFields([{ manager: 'kubectl' }]),
     ['kubectl-client-side-apply Update'],
     'an incomplete entry is ignored',
   );
@@ -123,9 +123,9 @@ t.test(
 );
 
 t.test('long lists with several managers take linear time', async (t) => {
-  const podWith = (value: string, count: number, reversed = false) => {
+  const podWith = (value: string, count: number, isReversed = false) => {
     const env = Array.from({ length: count }, (_, at) => ({ name: `A${at}`, value }));
-    const container = { name: 'c', image: 'i', env: reversed ? env.reverse() : env };
+    const container = { name: 'c', image: 'i', env: isReversed ? env.reverse() : env };
     return { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' }, spec: { containers: [container] } };
   };
   const cpuAtStart = process.cpuUsage();

@@ -63,24 +63,24 @@ for (const [kind, path, mergeKey] of mergedLists) {
     const hasNumericKey = ['containerPort', 'port'].includes(mergeKey);
     const [firstKey, two, three] = hasNumericKey ? [1, 2, 3] : ['a', 'b', 'c'];
     const itemWithKey = (value: unknown, fields: object = {}) => ({ [mergeKey]: value, ...fields });
-    const patch = (target: object, changes: object) => strategicMergePatch(schemaOf(kind), target, changes);
+    const applyPatch = (target: object, changes: object) => strategicMergePatch(schemaOf(kind), target, changes);
     const target = nestAt(path, [itemWithKey(firstKey, { x: 1, y: 1 }), itemWithKey(two)]);
     t.strictSame(
-      patch(target, nestAt(path, [itemWithKey(firstKey, { y: 2 })])),
+      applyPatch(target, nestAt(path, [itemWithKey(firstKey, { y: 2 })])),
       nestAt(path, [itemWithKey(firstKey, { x: 1, y: 2 }), itemWithKey(two)]),
       'an item is merged',
     );
     t.strictSame(
-      patch(target, nestAt(path, [itemWithKey(three)])),
+      applyPatch(target, nestAt(path, [itemWithKey(three)])),
       nestAt(path, [itemWithKey(three), itemWithKey(firstKey, { x: 1, y: 1 }), itemWithKey(two)]),
     );
     t.strictSame(
-      patch(target, nestAt(path, [itemWithKey(firstKey, { $patch: 'delete' })])),
+      applyPatch(target, nestAt(path, [itemWithKey(firstKey, { $patch: 'delete' })])),
       nestAt(path, [itemWithKey(two)]),
       'deleted',
     );
     t.strictSame(
-      patch(target, nestAt(path, [{ $patch: 'replace' }, itemWithKey(three)])),
+      applyPatch(target, nestAt(path, [{ $patch: 'replace' }, itemWithKey(three)])),
       nestAt(path, [itemWithKey(three)]),
       'replaced',
     );
@@ -119,10 +119,10 @@ const replacedLists: readonly (readonly [kind: string, path: string])[] = [
 
 for (const [kind, path] of replacedLists) {
   t.test(`${kind} ${path} is replaced`, async (t) => {
-    const patch = (target: object, changes: object) => strategicMergePatch(schemaOf(kind), target, changes);
+    const applyPatch = (target: object, changes: object) => strategicMergePatch(schemaOf(kind), target, changes);
     const target = nestAt(path, [{ name: 'a', x: 1 }]);
-    t.strictSame(patch(target, nestAt(path, [{ name: 'b' }])), nestAt(path, [{ name: 'b' }]));
-    t.strictSame(patch(target, nestAt(path, [])), nestAt(path, []));
+    t.strictSame(applyPatch(target, nestAt(path, [{ name: 'b' }])), nestAt(path, [{ name: 'b' }]));
+    t.strictSame(applyPatch(target, nestAt(path, [])), nestAt(path, []));
   });
 }
 
@@ -402,9 +402,9 @@ const rows: readonly Row[] = [
 for (const row of rows) {
   t.test(row.name, async (t) => {
     const snapshot = structuredClone(row.target);
-    const patch = () => strategicMergePatch(schemaOf(row.kind ?? 'pods'), row.target, row.patch);
-    if (row.expectedError === undefined) t.strictSame(patch(), row.result);
-    else t.match(apiErrorOf(patch), row.expectedError);
+    const applyPatch = () => strategicMergePatch(schemaOf(row.kind ?? 'pods'), row.target, row.patch);
+    if (row.expectedError === undefined) t.strictSame(applyPatch(), row.result);
+    else t.match(apiErrorOf(applyPatch), row.expectedError);
     t.strictSame(row.target, snapshot, 'the target is unchanged');
   });
 }

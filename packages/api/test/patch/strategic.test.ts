@@ -249,9 +249,9 @@ t.test('long lists take linear time', async (t) => {
   const order = buildEnv().reverse();
   const container = { name: 'c', '$setElementOrder/env': order, env: buildEnv('y').reverse() };
   const cpuAtStart = process.cpuUsage();
-  const patched = strategicMergePatch(podKind.schema, target, { spec: { containers: [container] } });
+  const patchedPod = strategicMergePatch(podKind.schema, target, { spec: { containers: [container] } });
   const { user, system } = process.cpuUsage(cpuAtStart);
-  t.strictSame(patched, { spec: { containers: [{ name: 'c', env: buildEnv('y').reverse() }] } });
+  t.strictSame(patchedPod, { spec: { containers: [{ name: 'c', env: buildEnv('y').reverse() }] } });
   t.ok(user + system < 2_000_000, `${user + system} µs`);
 });
 

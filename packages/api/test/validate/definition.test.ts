@@ -2,8 +2,8 @@ import t from 'tap';
 import { type CustomResourceDefinition, crdKind, type Schema, validate } from '../../src/index.js';
 
 const stringSchema = { type: 'string' };
-const root = 'spec.validation.openAPIV3Schema';
-const spec = `${root}.properties[spec]`;
+const rootPath = 'spec.validation.openAPIV3Schema';
+const spec = `${rootPath}.properties[spec]`;
 const objectSchema = (properties: Record<string, Schema>, overrides: Schema = {}): Schema => ({
   type: 'object',
   properties,
@@ -351,23 +351,23 @@ t.test('schemas must be structural', async (t) => {
     const crd = crdWith({}, { schema: { openAPIV3Schema: objectSchema({ spec: schema }) } });
     t.strictSame(validationErrors(crd), expectedErrors, JSON.stringify(schema));
   }
-  const roots: readonly (readonly [Schema, readonly string[]])[] = [
-    [{ type: 'string' }, [`${root}.type: Invalid value: "string": must be object at the root`]],
-    [{ properties: {} }, [`${root}.type: Required value: must not be empty at the root`]],
+  const rootCases: readonly (readonly [Schema, readonly string[]])[] = [
+    [{ type: 'string' }, [`${rootPath}.type: Invalid value: "string": must be object at the root`]],
+    [{ properties: {} }, [`${rootPath}.type: Required value: must not be empty at the root`]],
     [objectSchema({ metadata: objectSchema({ name: { type: 'string', pattern: '^a' } }) }), []],
     [
       objectSchema({ metadata: objectSchema({ labels: { type: 'object' } }) }),
       [
-        `${root}.properties[metadata]: Forbidden: must not specify anything other than name and generateName, but metadata is implicitly specified`,
+        `${rootPath}.properties[metadata]: Forbidden: must not specify anything other than name and generateName, but metadata is implicitly specified`,
       ],
     ],
     [
       objectSchema({ kind: { type: 'integer' } }),
-      [`${root}.properties[kind].type: Invalid value: "integer": must be string`],
+      [`${rootPath}.properties[kind].type: Invalid value: "integer": must be string`],
     ],
-    [{ ...objectSchema({}), nullable: true }, [`${root}.nullable: Forbidden: nullable cannot be true at the root`]],
+    [{ ...objectSchema({}), nullable: true }, [`${rootPath}.nullable: Forbidden: nullable cannot be true at the root`]],
   ];
-  for (const [schema, expectedErrors] of roots)
+  for (const [schema, expectedErrors] of rootCases)
     t.strictSame(
       validationErrors(crdWith({}, { schema: { openAPIV3Schema: schema } })),
       expectedErrors,
@@ -395,7 +395,7 @@ t.test('a webhook path with thousands of invalid segments produces only ten erro
 t.test('fields in anyOf at the root must also be described outside of it', async (t) => {
   const openAPIV3Schema = objectSchema({ a: stringSchema }, { anyOf: [{ properties: { b: { minLength: 1 } } }] });
   t.strictSame(validationErrors(crdWith({}, { schema: { openAPIV3Schema } })), [
-    `${root}.properties[b]: Required value: because it is defined in ${root}.anyOf[0].properties[b]`,
+    `${rootPath}.properties[b]: Required value: because it is defined in ${rootPath}.anyOf[0].properties[b]`,
   ]);
 });
 

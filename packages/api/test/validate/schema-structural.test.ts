@@ -209,7 +209,7 @@ t.test('unchanged invalid values do not prevent an update', async (t) => {
 const embeddedSchema: Schema = { ...preserveUnknown, 'x-kubernetes-embedded-resource': true };
 
 /** A schema, a value, the value after pruning, and the paths of the removed fields. */
-const prunings: readonly (readonly [
+const pruningCases: readonly (readonly [
   schema: Schema,
   value: unknown,
   left: unknown,
@@ -295,10 +295,10 @@ const prunings: readonly (readonly [
 ];
 
 t.test('unknown fields are pruned', async (t) => {
-  for (const [schema, value, pruned, paths] of prunings) {
+  for (const [schema, value, expectedValue, paths] of pruningCases) {
     const copy = deepClone(value);
     t.strictSame(prune(schema, copy, true), paths, JSON.stringify(value));
-    t.strictSame(copy, pruned);
+    t.strictSame(copy, expectedValue);
   }
 });
 
@@ -350,7 +350,7 @@ const keyedByPort: Schema = {
   'x-kubernetes-list-type': 'map',
   'x-kubernetes-list-map-keys': ['port', 'protocol'],
 };
-const port = objectSchema({ port: integerType, protocol: { ...stringType, default: 'TCP' } });
+const portSchema = objectSchema({ port: integerType, protocol: { ...stringType, default: 'TCP' } });
 
 t.test('items of sets and map lists are unique', async (t) => {
   const cases: readonly (readonly [Schema, unknown, readonly string[]])[] = [
@@ -364,9 +364,9 @@ t.test('items of sets and map lists are unique', async (t) => {
       [namedItem('a'), namedItem('a', { v: 1 })],
       ['x[1]: Duplicate value: {"name":"a"}'],
     ],
-    [listSchema(port, keyedByPort), [{ port: 1, protocol: 'UDP' }, { port: 1 }], []],
+    [listSchema(portSchema, keyedByPort), [{ port: 1, protocol: 'UDP' }, { port: 1 }], []],
     [
-      listSchema(port, keyedByPort),
+      listSchema(portSchema, keyedByPort),
       [{ port: 1, protocol: 'TCP' }, { port: 1 }],
       ['x[1]: Duplicate value: {"port":1,"protocol":"TCP"}'],
     ],

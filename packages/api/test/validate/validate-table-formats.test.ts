@@ -80,14 +80,14 @@ const templates: readonly Row[] = [
 ];
 
 const jobSpec = { template: { spec: { ...podSpec, restartPolicy: 'Never' } } };
-const rule = { verbs: ['get'], apiGroups: [''], resources: ['pods'], clusterScope: true };
+const resourceRule = { verbs: ['get'], apiGroups: [''], resources: ['pods'], clusterScope: true };
 const flowSchemaRules = (fields: object) => ({
-  rules: [{ subjects: [{ kind: 'User', user: { name: 'u' } }], resourceRules: [{ ...rule, ...fields }] }],
+  rules: [{ subjects: [{ kind: 'User', user: { name: 'u' } }], resourceRules: [{ ...resourceRule, ...fields }] }],
 });
 const withFinalizers = (...names: string[]) => ({ metadata: { name: 'x', finalizers: names } });
 const pvcSpec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
 
-const projectedVolume = (...paths: string[]) => ({
+const withProjectedVolume = (...paths: string[]) => ({
   volumes: [
     {
       name: 'v',
@@ -103,9 +103,9 @@ const tables: readonly Table[] = [
     [
       [{ dnsConfig: { searches: ['_tcp.a_b.example.'] } }],
       [{ dnsConfig: { searches: ['a_.example'] } }, 'spec.dnsConfig.searches[0]: Invalid value'],
-      [projectedVolume('p', 'q')],
+      [withProjectedVolume('p', 'q')],
       [
-        projectedVolume('p', 'p'),
+        withProjectedVolume('p', 'p'),
         'spec.volumes[0].projected: Invalid value: "s": conflicting duplicate paths',
       ],
     ],

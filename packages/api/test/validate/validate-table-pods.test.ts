@@ -7,14 +7,14 @@ import { ipText as ip, type Row, testTables } from '../table-support.js';
 const rangeText = (min: number, max: number) => `must be between ${min} and ${max}, inclusive`;
 const idRangeText = rangeText(0, 2_147_483_647);
 const modeRangeText = 'must be a number between 0 and 0777 (octal), both inclusive';
-const required = 'requiredDuringSchedulingIgnoredDuringExecution';
-const preferred = 'preferredDuringSchedulingIgnoredDuringExecution';
+const requiredField = 'requiredDuringSchedulingIgnoredDuringExecution';
+const preferredField = 'preferredDuringSchedulingIgnoredDuringExecution';
 const withNodeAffinity = (...matchExpressions: object[]) => ({
-  affinity: { nodeAffinity: { [required]: { nodeSelectorTerms: [{ matchExpressions }] } } },
+  affinity: { nodeAffinity: { [requiredField]: { nodeSelectorTerms: [{ matchExpressions }] } } },
 });
-const nodeTermPath = `spec.affinity.nodeAffinity.${required}.nodeSelectorTerms[0]`;
-const podAffinity = (term: object) => ({ affinity: { podAffinity: { [required]: [term] } } });
-const podAffinityPath = `spec.affinity.podAffinity.${required}[0]`;
+const nodeTermPath = `spec.affinity.nodeAffinity.${requiredField}.nodeSelectorTerms[0]`;
+const withPodAffinity = (term: object) => ({ affinity: { podAffinity: { [requiredField]: [term] } } });
+const podAffinityPath = `spec.affinity.podAffinity.${requiredField}[0]`;
 const spread = (overrides: object) => ({
   topologySpreadConstraints: [
     { maxSkew: 1, topologyKey: 'zone', whenUnsatisfiable: 'DoNotSchedule', ...overrides },
@@ -24,7 +24,7 @@ const spreadPath = 'spec.topologySpreadConstraints[0]';
 const volume = (source: object) => ({ serviceAccountName: 'a', volumes: [{ name: 'v', ...source }] });
 const volumePath = 'spec.volumes[0]';
 
-const podSpecs: readonly Row[] = [
+const podSpecRows: readonly Row[] = [
   [withNodeAffinity({ key: 'a', operator: 'In', values: ['b'] })],
   [
     withNodeAffinity({ key: 'a', operator: 'In' }),
@@ -43,14 +43,14 @@ const podSpecs: readonly Row[] = [
     `${nodeTermPath}.matchExpressions[0].operator: Invalid value: "Near": not a valid selector operator`,
   ],
   [
-    { affinity: { nodeAffinity: { [required]: { nodeSelectorTerms: [] } } } },
-    `spec.affinity.nodeAffinity.${required}.nodeSelectorTerms: Required value: must have at least one node selector term`,
+    { affinity: { nodeAffinity: { [requiredField]: { nodeSelectorTerms: [] } } } },
+    `spec.affinity.nodeAffinity.${requiredField}.nodeSelectorTerms: Required value: must have at least one node selector term`,
   ],
   [
     {
       affinity: {
         nodeAffinity: {
-          [required]: {
+          [requiredField]: {
             nodeSelectorTerms: [{ matchFields: [{ key: 'metadata.uid', operator: 'In', values: ['x'] }] }],
           },
         },
@@ -62,7 +62,7 @@ const podSpecs: readonly Row[] = [
     {
       affinity: {
         nodeAffinity: {
-          [required]: {
+          [requiredField]: {
             nodeSelectorTerms: [
               { matchFields: [{ key: 'metadata.name', operator: 'In', values: ['a', 'b'] }] },
             ],
@@ -73,33 +73,33 @@ const podSpecs: readonly Row[] = [
     `${nodeTermPath}.matchFields[0].values: Required value: must be only one value when \`operator\` is 'In' or 'NotIn' for node field selector`,
   ],
   [
-    { affinity: { nodeAffinity: { [preferred]: [{ weight: 101, preference: {} }] } } },
-    `spec.affinity.nodeAffinity.${preferred}[0].weight: Invalid value: 101: must be in the range 1-100`,
+    { affinity: { nodeAffinity: { [preferredField]: [{ weight: 101, preference: {} }] } } },
+    `spec.affinity.nodeAffinity.${preferredField}[0].weight: Invalid value: 101: must be in the range 1-100`,
   ],
-  [podAffinity({ topologyKey: 'zone', labelSelector: { matchLabels: { a: 'b' } } })],
+  [withPodAffinity({ topologyKey: 'zone', labelSelector: { matchLabels: { a: 'b' } } })],
   [
-    podAffinity({ topologyKey: 'a/b/c' }),
+    withPodAffinity({ topologyKey: 'a/b/c' }),
     `${podAffinityPath}.topologyKey: Invalid value: "a/b/c": a qualified name must`,
   ],
   [
-    podAffinity({ topologyKey: '' }),
+    withPodAffinity({ topologyKey: '' }),
     `${podAffinityPath}.topologyKey: Required value: can not be empty`,
     `${podAffinityPath}.topologyKey: Invalid value: "": name part must be non-empty`,
     `${podAffinityPath}.topologyKey: Invalid value: "": name part must consist`,
   ],
   [
-    podAffinity({ topologyKey: 'z', namespaces: ['A'] }),
+    withPodAffinity({ topologyKey: 'z', namespaces: ['A'] }),
     `${podAffinityPath}.namespace: Invalid value: "A": a lowercase RFC 1123 label`,
   ],
   [
-    podAffinity({ topologyKey: 'z', labelSelector: { matchExpressions: [{ key: 'a', operator: 'In' }] } }),
+    withPodAffinity({ topologyKey: 'z', labelSelector: { matchExpressions: [{ key: 'a', operator: 'In' }] } }),
     `${podAffinityPath}.labelSelector.matchExpressions[0].values: Required value: must be specified when \`operator\` is 'In' or 'NotIn'`,
   ],
   [
     {
-      affinity: { podAntiAffinity: { [preferred]: [{ weight: 0, podAffinityTerm: { topologyKey: 'z' } }] } },
+      affinity: { podAntiAffinity: { [preferredField]: [{ weight: 0, podAffinityTerm: { topologyKey: 'z' } }] } },
     },
-    `spec.affinity.podAntiAffinity.${preferred}[0].weight: Invalid value: 0: must be in the range 1-100`,
+    `spec.affinity.podAntiAffinity.${preferredField}[0].weight: Invalid value: 0: must be in the range 1-100`,
   ],
   [spread({ labelSelector: {} })],
   [spread({ maxSkew: 0 }), `${spreadPath}.maxSkew: Invalid value: 0: must be greater than zero`],
@@ -306,7 +306,7 @@ const podSpecs: readonly Row[] = [
 
 const containerPath = 'spec.containers[0]';
 const withLimits = (amounts: object) => ({ resources: { limits: amounts } });
-const probe = (overrides: object) => ({ livenessProbe: { tcpSocket: { port: 1 }, ...overrides } });
+const withLivenessProbe = (overrides: object) => ({ livenessProbe: { tcpSocket: { port: 1 }, ...overrides } });
 const containerRows: readonly Row[] = [
   [withLimits({ cpu: '1', 'example.com/gpu': '2', 'hugepages-2Mi': '4Mi' })],
   [
@@ -363,7 +363,7 @@ const containerRows: readonly Row[] = [
   ],
   [{ livenessProbe: {} }, `${containerPath}.livenessProbe: Required value: must specify a handler type`],
   [
-    probe({ exec: { command: ['a'] } }),
+    withLivenessProbe({ exec: { command: ['a'] } }),
     `${containerPath}.livenessProbe.tcpSocket: Forbidden: may not specify more than 1 handler type`,
   ],
   [
@@ -375,11 +375,11 @@ const containerRows: readonly Row[] = [
     `${containerPath}.livenessProbe.httpGet.port: Invalid value: "a_b": must contain only alpha-numeric characters (a-z, 0-9), and hyphens (-)`,
   ],
   [
-    probe({ successThreshold: 2 }),
+    withLivenessProbe({ successThreshold: 2 }),
     `${containerPath}.livenessProbe.successThreshold: Invalid value: 2: must be 1`,
   ],
   [
-    probe({ periodSeconds: -1 }),
+    withLivenessProbe({ periodSeconds: -1 }),
     `${containerPath}.livenessProbe.periodSeconds: Invalid value: -1: must be greater than or equal to 0`,
   ],
   [
@@ -433,7 +433,7 @@ const mountRows: readonly Row[] = [
 // The last argument is the minimum number of rows that the tables must contain.
 testTables(
   [
-    ['pods', podSpecs, (fields) => podWith(fields)],
+    ['pods', podSpecRows, (fields) => podWith(fields)],
     ['pods', containerRows, (fields) => podWith({}, fields)],
     ['pods', mountRows, (fields) => withVolume({}, fields)],
   ],

@@ -4,20 +4,20 @@ import t from 'tap';
 import { findResourceByName } from '../../src/index.js';
 import { validationErrors, podWith } from '../support.js';
 
-const required = 'requiredDuringSchedulingIgnoredDuringExecution';
-const terms = `spec.affinity.nodeAffinity.${required}.nodeSelectorTerms`;
+const requiredField = 'requiredDuringSchedulingIgnoredDuringExecution';
+const terms = `spec.affinity.nodeAffinity.${requiredField}.nodeSelectorTerms`;
 const keyExists = (key: string) => ({ key, operator: 'Exists' });
 const withNodeAffinity = (...requirementsByTerm: object[][]) => ({
   affinity: {
     nodeAffinity: {
-      [required]: { nodeSelectorTerms: requirementsByTerm.map((requirements) => ({ matchExpressions: requirements })) },
+      [requiredField]: { nodeSelectorTerms: requirementsByTerm.map((requirements) => ({ matchExpressions: requirements })) },
     },
   },
 });
 /** A pod with a scheduling gate. */
 const gatedPod = (spec: object = {}) => podWith({ schedulingGates: [{ name: 'g' }], ...spec });
 const immutableError = 'spec: Forbidden: pod updates may not change fields other than';
-const podAffinity = { affinity: { podAffinity: { [required]: [{ topologyKey: 'zone' }] } } };
+const podAffinitySpec = { affinity: { podAffinity: { [requiredField]: [{ topologyKey: 'zone' }] } } };
 
 const template = { metadata: { labels: { a: 'b' } }, spec: { containers: [{ name: 'c', image: 'i' }] } };
 const workload = (status: object) => ({
@@ -81,7 +81,7 @@ const rows: readonly Row[] = [
     gatedPod(withNodeAffinity([keyExists('a')], [keyExists('b')])),
     `${terms}: Invalid`,
   ],
-  ['a gated pod may not get a pod affinity', 'pods', gatedPod(), gatedPod(podAffinity), immutableError],
+  ['a gated pod may not get a pod affinity', 'pods', gatedPod(), gatedPod(podAffinitySpec), immutableError],
   ['a stored invalid finalizer may stay', 'cm', configMapWith(['mine']), configMapWith(['mine'], { a: '' })],
   [
     'another invalid finalizer may not be added',

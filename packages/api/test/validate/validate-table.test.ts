@@ -246,8 +246,8 @@ const hpaRows: readonly Row[] = [
 ];
 
 const backend = { service: { name: 's', port: { number: 1 } } };
-const ingressSpec = (pathOverrides: object, rule: object = {}) => ({
-  rules: [{ ...rule, http: { paths: [{ path: '/', pathType: 'Prefix', backend, ...pathOverrides }] } }],
+const ingressSpec = (pathOverrides: object, ruleOverrides: object = {}) => ({
+  rules: [{ ...ruleOverrides, http: { paths: [{ path: '/', pathType: 'Prefix', backend, ...pathOverrides }] } }],
 });
 const pathFieldPath = 'spec.rules[0].http.paths[0].path';
 const ingressRows: readonly Row[] = [
@@ -274,7 +274,7 @@ const ingressRows: readonly Row[] = [
 ];
 
 const ingressFrom = (peer: object) => ({ podSelector: {}, ingress: [{ from: [peer] }] });
-const policies: readonly Row[] = [
+const networkPolicyRows: readonly Row[] = [
   [ingressFrom({ ipBlock: { cidr: '10.0.0.0/8', except: ['10.1.0.0/16'] } })],
   [
     ingressFrom({ ipBlock: { cidr: '10.0.0.0/8', except: ['11.1.0.0/16'] } }),
@@ -312,24 +312,24 @@ const pvcRows: readonly Row[] = [
     'spec.resources[storage]: Invalid value: "0": must be greater than zero',
   ],
 ];
-const pv = (overrides: object) => ({
+const pvSpec = (overrides: object) => ({
   capacity: { storage: '1Gi' },
   accessModes: ['ReadWriteOnce'],
   hostPath: { path: '/d' },
   ...overrides,
 });
 const volumes: readonly Row[] = [
-  [pv({})],
+  [pvSpec({})],
   [
-    pv({ accessModes: ['ReadWriteOncePod', 'ReadOnlyMany'] }),
+    pvSpec({ accessModes: ['ReadWriteOncePod', 'ReadOnlyMany'] }),
     'spec.accessModes: Forbidden: may not use ReadWriteOncePod with other access modes',
   ],
   [
-    pv({ nodeAffinity: {} }),
+    pvSpec({ nodeAffinity: {} }),
     'spec.nodeAffinity.required: Required value: must specify required node constraints',
   ],
   [
-    pv({
+    pvSpec({
       nodeAffinity: {
         required: { nodeSelectorTerms: [{ matchExpressions: [{ key: 'a', operator: 'In' }] }] },
       },
@@ -338,7 +338,7 @@ const volumes: readonly Row[] = [
   ],
 ];
 
-const quotas: readonly Row[] = [
+const quotaRows: readonly Row[] = [
   [{ hard: { pods: '1', 'requests.e.com/gpu': '2', 'count/jobs.batch': '3' } }],
   [
     { hard: { apples: '1' } },
@@ -395,10 +395,10 @@ const tables: readonly Table[] = [
   ['jobs', jobRows, spec],
   ['hpa', hpaRows, spec],
   ['ingresses', ingressRows, spec],
-  ['netpol', policies, spec],
+  ['netpol', networkPolicyRows, spec],
   ['pvc', pvcRows, spec],
   ['pv', volumes, spec],
-  ['quota', quotas, spec],
+  ['quota', quotaRows, spec],
   ['limits', limitRangeRows, spec],
 ];
 

@@ -89,14 +89,14 @@ t.test('resources are rounded up to thousandths, unless that would change a stor
       metadata,
       spec: { template: podWith({}, { resources: { limits: { cpu } } }) },
     });
-  const rounded = (kind: KindInfo, object: KubeObject, oldObject?: KubeObject) => {
+  const roundedCpuLimit = (kind: KindInfo, object: KubeObject, oldObject?: KubeObject) => {
     roundResources(kind, object, oldObject);
     return /"cpu":"(.*?)"/.exec(JSON.stringify(object))?.[1];
   };
   const stored = workload(deploymentKind, '100u');
-  t.equal(rounded(deploymentKind, workload(deploymentKind, '1e-4')), '1e-3');
-  t.equal(rounded(deploymentKind, workload(deploymentKind, '1.0001'), stored), '1001m');
-  t.equal(rounded(deploymentKind, workload(deploymentKind, '0.0001'), stored), '100u');
+  t.equal(roundedCpuLimit(deploymentKind, workload(deploymentKind, '1e-4')), '1e-3');
+  t.equal(roundedCpuLimit(deploymentKind, workload(deploymentKind, '1.0001'), stored), '1001m');
+  t.equal(roundedCpuLimit(deploymentKind, workload(deploymentKind, '0.0001'), stored), '100u');
   const ownedMetadata = { ownerReferences: [{ kind: 'Deployment' }] };
-  t.equal(rounded(replicaSetKind, workload(replicaSetKind, '100u', ownedMetadata)), '100u');
+  t.equal(roundedCpuLimit(replicaSetKind, workload(replicaSetKind, '100u', ownedMetadata)), '100u');
 });

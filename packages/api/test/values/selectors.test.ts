@@ -55,7 +55,7 @@ t.test('Gt and Lt compare integers only', async (t) => {
 });
 
 t.test("invalid label selectors are refused with Kubernetes' error messages", async (t) => {
-  const requirement = (reason: string) => `400 unable to parse requirement: ${reason}`;
+  const requirementError = (reason: string) => `400 unable to parse requirement: ${reason}`;
   const rows: [string, string][] = [
     ['a,', "400 found '', expected: identifier after ','"],
     [',a', "400 found ',', expected: !, identifier, or 'end of string'"],
@@ -65,17 +65,17 @@ t.test("invalid label selectors are refused with Kubernetes' error messages", as
     ['a=1=2', "400 found '=', expected: ',' or 'end of string'"],
     ['a=b c', "400 found 'c', expected: ',' or 'end of string'"],
     ['!a=1', "400 found '=', expected: ',' or 'end of string'"],
-    ['!', requirement("found '', expected: identifier")],
+    ['!', requirementError("found '', expected: identifier")],
     ['!=1', "400 found '!=', expected: !, identifier, or 'end of string'"],
-    ['a b', requirement("found 'b', expected: in, notin, =, ==, !=, gt, lt")],
-    ['a in 1', requirement("found '1' expected: '('")],
-    ['a in (1', requirement("found '', expected: ',' or ')'")],
-    ['a in (1,,)', requirement("found ')', expected: ',', or identifier")],
-    ['a in (1 2)', requirement("found '2', expected: ',' or ')'")],
-    ['a=(', requirement("found '(', expected: identifier")],
+    ['a b', requirementError("found 'b', expected: in, notin, =, ==, !=, gt, lt")],
+    ['a in 1', requirementError("found '1' expected: '('")],
+    ['a in (1', requirementError("found '', expected: ',' or ')'")],
+    ['a in (1,,)', requirementError("found ')', expected: ',', or identifier")],
+    ['a in (1 2)', requirementError("found '2', expected: ',' or ')'")],
+    ['a=(', requirementError("found '(', expected: identifier")],
     [
       'a>b',
-      requirement("values[0]: Invalid value: \"b\": for 'Gt', 'Lt' operators, the value must be an integer"),
+      requirementError("values[0]: Invalid value: \"b\": for 'Gt', 'Lt' operators, the value must be an integer"),
     ],
   ];
   for (const [selector, text] of rows)

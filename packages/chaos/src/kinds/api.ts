@@ -165,7 +165,7 @@ function parseApiFault(fields: FieldReader): ApiFault {
 
 function parseEffect(fields: FieldReader): EffectSettings {
   const effect = fields.readChoice('effect', apiEffects);
-  const parsed: EffectSettings = {
+  const settings: EffectSettings = {
     effect,
     ...(effect === 'fail' ? { code: fields.readChoice('code', apiFaultCodes) } : {}),
     ...fields.whole('retryAfterSeconds', { min: 1, max: faultLimits.delayMsMax / 1_000 }),
@@ -176,27 +176,27 @@ function parseEffect(fields: FieldReader): EffectSettings {
   const onlyValidForError = (field: string, use: string) => new FaultError(fields.pathOf(field), `is only for ${use}`);
   const needsDelay = effect === 'delay' || effect === 'lagWatch';
   if (effect !== 'fail' && fields.take('code') !== undefined) throw onlyValidForError('code', 'the effect fail');
-  if (parsed.code !== 429 && parsed.retryAfterSeconds !== undefined)
+  if (settings.code !== 429 && settings.retryAfterSeconds !== undefined)
     throw onlyValidForError('retryAfterSeconds', 'the code 429');
-  if (effect !== 'staleList' && parsed.revision !== undefined)
+  if (effect !== 'staleList' && settings.revision !== undefined)
     throw onlyValidForError('revision', 'the effect staleList');
-  if (effect !== 'staleList' && parsed.anyVersion) throw onlyValidForError('anyVersion', 'the effect staleList');
-  if (!needsDelay && effect !== 'holdWatch' && parsed.delayMs !== undefined)
+  if (effect !== 'staleList' && settings.anyVersion) throw onlyValidForError('anyVersion', 'the effect staleList');
+  if (!needsDelay && effect !== 'holdWatch' && settings.delayMs !== undefined)
     throw onlyValidForError('delay', 'the effects delay, lagWatch and holdWatch');
-  if (needsDelay && parsed.delayMs === undefined)
+  if (needsDelay && settings.delayMs === undefined)
     throw new FaultError(fields.pathOf('delay'), `the effect ${effect} needs a duration, such as 2s`);
-  return parsed;
+  return settings;
 }
 
 function parseVerbs(fields: FieldReader, effect: EffectSettings): Pick<ApiFault, 'verbs'> {
-  const possible = possibleVerbs(effect);
+  const allowedVerbs = possibleVerbs(effect);
   const verbs = fields.readNames('verbs', apiVerbs.length, 'verbs: [update, patch]')?.map((givenVerb) => {
-    const verb = possible.find((candidate) => candidate === givenVerb);
+    const verb = allowedVerbs.find((candidate) => candidate === givenVerb);
     if (verb !== undefined) return verb;
     const cause = effect.code === undefined ? `the effect ${effect.effect}` : `the code ${effect.code}`;
     throw new FaultError(
       fields.pathOf('verbs'),
-      `${cause} is possible for ${possible.join(', ')}, not for ${show(givenVerb)}`,
+      `${cause} is possible for ${allowedVerbs.join(', ')}, not for ${show(givenVerb)}`,
     );
   });
   return verbs === undefined ? {} : { verbs };

@@ -1,17 +1,17 @@
 import { kindOf } from '../components.js';
-import type { Effect, Resolver } from '../effect.js';
+import type { Effect, TargetResolver } from '../effect.js';
 import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError } from '../fields.js';
 import { formField } from '../form.js';
 import type { NetworkCut } from '../node-fault.js';
-import { requireTargetOf, selectsPods } from '../place.js';
+import { requireValidTarget, selectsPods } from '../place.js';
 import {
   allAddresses,
   componentsOnNodeNetwork,
   nodeControllerCuts,
-  podsByNode,
-  proxyCuts,
-  requireAbility,
+  groupPodUidsByNode,
+  proxyCutEffects,
+  requireCapability,
   requireLookupResults,
   resolveInstances,
   uncutPodWarnings,
@@ -31,7 +31,7 @@ export const isolateFaultType: FaultType<IsolateFault> = {
   kind: 'isolate',
   parse: (fields) => ({
     kind: 'isolate',
-    target: requireTargetOf(fields.take('target'), fields.pathOf('target'), ['nodes', 'pods']),
+    target: requireValidTarget(fields.take('target'), fields.pathOf('target'), ['nodes', 'pods']),
     ...(fields.take('from') === undefined ? {} : { from: fields.readChoice('from', ['api'] as const) }),
     ...(fields.readFlag('oneWay') ? { oneWay: true } : {}),
   }),
@@ -72,24 +72,24 @@ export const isolateFaultType: FaultType<IsolateFault> = {
 function podEffects(
   { target, from, oneWay = false }: IsolateFault,
   cut: NetworkCut,
-  cluster: Resolver,
+  cluster: TargetResolver,
 ): Effect[] {
   const selected = requireLookupResults(cluster).pods(target);
-  const podUidsByNode = podsByNode(cluster, selected, 'cut');
+  const podUidsByNode = groupPodUidsByNode(cluster, selected, 'cut');
   const sides = { from: { uids: selected.map(({ uid }) => uid) }, to: allAddresses };
   return [
     ...podUidsByNode.map(([instance, pods]): Effect => ({ kind: 'node', at: instance, fault: { ...cut, pods } })),
-    ...(from === undefined ? proxyCuts(cluster, sides, oneWay) : []),
+    ...(from === undefined ? proxyCutEffects(cluster, sides, oneWay) : []),
   ];
 }
 
 function nodeEffects(
   { target, from, oneWay = false }: IsolateFault,
   cut: NetworkCut,
-  cluster: Resolver,
+  cluster: TargetResolver,
 ): Effect[] {
   const nodes = resolveInstances(cluster, target);
-  const ranges = nodes.flatMap((node) => requireAbility(cluster, node, 'cut').ranges);
+  const ranges = nodes.flatMap((node) => requireCapability(cluster, node, 'cut').ranges);
   // The packet filter leaves the ports of the node's components open, so that the fault can be healed. Link
   // faults therefore block the messages of those components.
   const peerKinds = from === undefined ? ['apiserver', 'load-balancer'] : ['apiserver'];
@@ -104,6 +104,6 @@ function nodeEffects(
     ...nodes.map((instance): Effect => ({ kind: 'node', at: instance, fault: cut })),
     ...linkEffects,
     ...(from === undefined ? nodes.flatMap((node) => nodeControllerCuts(cluster, node)) : []),
-    ...(from === undefined ? proxyCuts(cluster, { from: { ranges }, to: allAddresses }, oneWay) : []),
+    ...(from === undefined ? proxyCutEffects(cluster, { from: { ranges }, to: allAddresses }, oneWay) : []),
   ];
 }

@@ -4,7 +4,7 @@ import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError, faultLimits } from '../fields.js';
 import { formField } from '../form.js';
 import { formatBandwidth, formatDuration, formatRate } from '../quantities.js';
-import { booleanSchema, arraySchema, rate, stringSchema, durationSchema } from '../schema.js';
+import { booleanSchema, arraySchema, rateSchema, stringSchema, durationSchema } from '../schema.js';
 
 /**
  * Disturbs messages that `from` sends to `to`; `*` means every component. Loss, duplication and reordering
@@ -30,9 +30,9 @@ export const linkFaultType: FaultType<LinkFault> = {
     const disturbance: LinkDisturbance = {
       ...fields.readDuration('delay', { max: faultLimits.delayMsMax }),
       ...fields.readDuration('jitter', { max: faultLimits.delayMsMax }),
-      ...fields.rate('lossRate'),
-      ...fields.rate('duplicateRate'),
-      ...fields.rate('reorderRate'),
+      ...fields.readRate('lossRate'),
+      ...fields.readRate('duplicateRate'),
+      ...fields.readRate('reorderRate'),
       ...fields.readBandwidth(),
       ...(blocked ? { blocked } : {}),
     };
@@ -50,11 +50,11 @@ export const linkFaultType: FaultType<LinkFault> = {
   effects({ kind, from: senders, to: receivers, durationMs, messages, ...disturbance }, cluster) {
     const resolveEndpoint = (endpoint: string, field: string) =>
       endpoint === '*' ? cluster.instanceNames : cluster.instances(endpoint, field);
-    const pairs = resolveEndpoint(senders, 'from').flatMap((from) =>
+    const candidateLinks = resolveEndpoint(senders, 'from').flatMap((from) =>
       resolveEndpoint(receivers, 'to').flatMap((to) => (from === to ? [] : { from, to })),
     );
     const fault = messages === undefined ? disturbance : { ...disturbance, kinds: messages };
-    return cluster.faultableLinks(pairs, 'to').map(({ from, to }) => ({ kind, at: from, to, fault }));
+    return cluster.faultableLinks(candidateLinks, 'to').map(({ from, to }) => ({ kind, at: from, to, fault }));
   },
   scope: { text: ({ from, to }) => `${from} -> ${to}`, requiredTargets: ({ from, to }) => [from, to] },
   properties: {
@@ -66,9 +66,9 @@ export const linkFaultType: FaultType<LinkFault> = {
       'For link, dns, podDelay, podLink and api: the delay of each message, response or request. Examples:',
     ),
     jitter: durationSchema('For link and podLink: an additional random delay, up to this duration. Examples:'),
-    lossRate: rate('For link and podLink: the fraction of messages or packets that are lost, from 0 to 1.'),
-    duplicateRate: rate('For a link: the fraction of datagrams, from 0 to 1.'),
-    reorderRate: rate('For a link: the fraction of datagrams, from 0 to 1.'),
+    lossRate: rateSchema('For link and podLink: the fraction of messages or packets that are lost, from 0 to 1.'),
+    duplicateRate: rateSchema('For a link: the fraction of datagrams, from 0 to 1.'),
+    reorderRate: rateSchema('For a link: the fraction of datagrams, from 0 to 1.'),
     bandwidth: stringSchema('For link and podLink: the bandwidth limit, such as 64KB/s or 1MiB/s.'),
     blocked: booleanSchema('For a link: all messages are lost, or those listed in `messages`.'),
     messages: arraySchema(

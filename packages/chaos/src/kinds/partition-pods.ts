@@ -1,9 +1,9 @@
 // Computes how `partition --whole-node` cuts the network between pods. Each of the `groups` is one side of
 // the partition, as a list of component instance names.
 import { kindOf } from '../components.js';
-import type { ClusterService, Effect, Resolver } from '../effect.js';
+import type { ClusterService, Effect, TargetResolver } from '../effect.js';
 import type { NetworkCut, Peer } from '../node-fault.js';
-import { proxyCuts, requireLookupResults, uncutPodWarnings, unsupportedReason } from '../site.js';
+import { proxyCutEffects, requireLookupResults, uncutPodWarnings, unsupportedReason } from '../site.js';
 
 type Groups = readonly (readonly string[])[];
 
@@ -17,9 +17,9 @@ const filterByKind = (instances: readonly string[], kind: string) => instances.f
 export const nodesAmong = (instances: readonly string[]): string[] => filterByKind(instances, 'kubelet');
 
 /** Returns the effects that make kubelets and kube-proxies block pod traffic between the groups. */
-export function podCuts(groups: Groups, oneWay: boolean, cluster: Resolver): Effect[] {
+export function podCutEffects(groups: Groups, oneWay: boolean, cluster: TargetResolver): Effect[] {
   return groups.flatMap((group, index) => {
-    const peers = peersOf(separatedInstances(groups, index, oneWay), cluster);
+    const peers = peersToBlock(separatedInstances(groups, index, oneWay), cluster);
     // A one-way partition blocks only the traffic from the first group to the other groups.
     const oneWayDirection = index === 0 ? 'out' : 'in';
     const fault: NetworkCut = { action: 'cut', peers, direction: oneWay ? oneWayDirection : 'both' };
@@ -30,19 +30,19 @@ export function podCuts(groups: Groups, oneWay: boolean, cluster: Resolver): Eff
     const to = { ranges: oneWay && index > 0 ? [] : rangesOf(groups.slice(index + 1).flat(), cluster) };
     return [
       ...capableNodes.map((node): Effect => ({ kind: 'node', at: node, fault })),
-      ...(from.ranges.length > 0 && to.ranges.length > 0 ? proxyCuts(cluster, { from, to }, oneWay) : []),
+      ...(from.ranges.length > 0 && to.ranges.length > 0 ? proxyCutEffects(cluster, { from, to }, oneWay) : []),
     ];
   });
 }
 
-export function podCutWarnings(groups: Groups, oneWay: boolean, cluster: Resolver): string[] {
+export function podCutWarnings(groups: Groups, oneWay: boolean, cluster: TargetResolver): string[] {
   if (nodesAmong(groups.flat()).length === 0) return ['--whole-node has no effect: no group contains a node'];
   return groups.flatMap((group, index) =>
     nodesAmong(group).flatMap((node) => {
       const problem = unsupportedReason(cluster, node, 'cut');
       if (problem !== undefined) return [`the pods of ${node} keep their direct connections: ${problem}`];
       const separatedNames = separatedInstances(groups, index, oneWay);
-      const reachable = clusterServices
+      const stillReachableWarnings = clusterServices
         .filter(({ kind }) => filterByKind(separatedNames, kind).length > 0)
         .filter(
           ({ service, kind }) =>
@@ -52,7 +52,7 @@ export function podCutWarnings(groups: Groups, oneWay: boolean, cluster: Resolve
           ({ kind }) =>
             `the pods of ${node} still reach every ${kind}: to cut them off, all instances must be in other groups and the API must be available`,
         );
-      return [...reachable, ...uncutPodWarnings(cluster, node)];
+      return [...stillReachableWarnings, ...uncutPodWarnings(cluster, node)];
     }),
   );
 }
@@ -62,11 +62,11 @@ function separatedInstances(groups: Groups, index: number, oneWay: boolean): str
   return groups.filter((_, otherIndex) => otherIndex !== index && (!oneWay || index === 0 || otherIndex === 0)).flat();
 }
 
-function hasAllOfKind(instances: readonly string[], kind: string, cluster: Resolver): boolean {
+function hasAllOfKind(instances: readonly string[], kind: string, cluster: TargetResolver): boolean {
   return filterByKind(cluster.instanceNames, kind).every((name) => instances.includes(name));
 }
 
-function rangesOf(instances: readonly string[], cluster: Resolver): string[] {
+function rangesOf(instances: readonly string[], cluster: TargetResolver): string[] {
   return nodesAmong(instances).flatMap((node) => {
     const facts = requireLookupResults(cluster).nodeFacts(node);
     return typeof facts === 'string' ? [] : facts.ranges;
@@ -77,7 +77,7 @@ function rangesOf(instances: readonly string[], cluster: Resolver): string[] {
  * Returns the addresses to block in order to separate pods from the instances in `instances`. The API and DNS
  * each have one Service address, which is blocked only if `instances` contains all instances behind it.
  */
-function peersOf(instances: readonly string[], cluster: Resolver): Peer[] {
+function peersToBlock(instances: readonly string[], cluster: TargetResolver): Peer[] {
   const unreachableServices = clusterServices.filter(({ kind }) => hasAllOfKind(instances, kind, cluster));
   return [
     ...rangesOf(instances, cluster).map((range) => ({ range })),

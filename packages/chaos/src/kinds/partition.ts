@@ -1,13 +1,13 @@
 import { parseCommaList, splitTargets } from '../arguments.js';
 import { isObserver, kindOf } from '../components.js';
-import type { Effect, Resolver } from '../effect.js';
+import type { Effect, TargetResolver } from '../effect.js';
 import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError, faultLimits } from '../fields.js';
 import { formField } from '../form.js';
-import { parsePlacementTarget, requireTargetOf } from '../place.js';
+import { parsePlacementTarget, requireValidTarget } from '../place.js';
 import { booleanSchema, arraySchema } from '../schema.js';
-import { componentsOnNode, componentsOnNodeNetwork, requireAbility, resolveInstances } from '../site.js';
-import { nodesAmong, podCuts, podCutWarnings } from './partition-pods.js';
+import { componentsOnNode, componentsOnNodeNetwork, requireCapability, resolveInstances } from '../site.js';
+import { nodesAmong, podCutEffects, podCutWarnings } from './partition-pods.js';
 
 /** Blocks all messages between members of different groups. */
 export interface PartitionFault extends WithDuration {
@@ -19,7 +19,7 @@ export interface PartitionFault extends WithDuration {
   readonly wholeNode?: boolean;
 }
 
-export const partition: FaultType<PartitionFault> = {
+export const partitionFaultType: FaultType<PartitionFault> = {
   kind: 'partition',
   parse(fields) {
     const path = fields.pathOf('groups');
@@ -33,7 +33,7 @@ export const partition: FaultType<PartitionFault> = {
       return group.map((name: unknown, position) =>
         name === '*'
           ? name
-          : requireTargetOf(name, `${path}[${index}][${position}]`, ['components', 'nodes']),
+          : requireValidTarget(name, `${path}[${index}][${position}]`, ['components', 'nodes']),
       );
     });
     const allTargets = parsedGroups.flat();
@@ -61,28 +61,28 @@ export const partition: FaultType<PartitionFault> = {
    */
   effects(fault, cluster) {
     const { groups, oneWay = false, wholeNode = false } = fault;
-    const resolved = resolveGroups(fault, cluster);
-    const nodes = wholeNode ? nodesAmong(resolved.flat()) : [];
+    const resolvedGroups = resolveGroups(fault, cluster);
+    const nodes = wholeNode ? nodesAmong(resolvedGroups.flat()) : [];
     if (nodes.length > 0 && groups.flat().some((name) => name === '*' || isPlacementTarget(name))) {
-      for (const node of nodes) requireAbility(cluster, node, 'cut');
+      for (const node of nodes) requireCapability(cluster, node, 'cut');
     }
-    const pairs = resolved.flatMap((group, index) =>
-      resolved
+    const candidateLinks = resolvedGroups.flatMap((group, index) =>
+      resolvedGroups
         .flatMap((otherGroup, otherIndex) => (otherIndex === index || (oneWay && index !== 0) ? [] : otherGroup))
         .flatMap((to) => group.map((from) => ({ from, to }))),
     );
-    const cutEffects = wholeNode ? podCuts(resolved, oneWay, cluster) : [];
+    const cutEffects = wholeNode ? podCutEffects(resolvedGroups, oneWay, cluster) : [];
     const cutsPods = cutEffects.some(
       (cut) => cut.kind === 'node' && cut.fault.action === 'cut' && cut.fault.peers?.length,
     );
     const linkEffects = cluster
-      .faultableLinks(pairs, 'groups', { mayBeEmpty: cutsPods })
+      .faultableLinks(candidateLinks, 'groups', { mayBeEmpty: cutsPods })
       .map(({ from, to }): Effect => ({ kind: 'link', at: from, to, fault: { blocked: true } }));
     return [...linkEffects, ...cutEffects];
   },
   warnings(fault, cluster) {
-    const resolved = resolveGroups(fault, cluster);
-    if (fault.wholeNode === true) return podCutWarnings(resolved, fault.oneWay === true, cluster);
+    const resolvedGroups = resolveGroups(fault, cluster);
+    if (fault.wholeNode === true) return podCutWarnings(resolvedGroups, fault.oneWay === true, cluster);
     const includesNode = fault.groups.flat().some((name) => (kindOf(name) ?? name) === 'kubelet');
     return includesNode ? ['pods keep their connections: add --whole-node to cut them too'] : [];
   },
@@ -154,7 +154,7 @@ function parseGroup(text: string): string[] {
  * An instance belongs to the first group that names it, so `leader | etcd-raft` separates the leader from the
  * other members. `*` stands for the instances that no group names.
  */
-function resolveGroups({ groups, wholeNode = false }: PartitionFault, cluster: Resolver): string[][] {
+function resolveGroups({ groups, wholeNode = false }: PartitionFault, cluster: TargetResolver): string[][] {
   const assignedInstances = new Set<string>();
   const takeUnassigned = (memberNames: readonly string[]) => {
     const members = [...new Set(memberNames)].filter((name) => !assignedInstances.has(name));

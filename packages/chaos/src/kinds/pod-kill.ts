@@ -5,13 +5,13 @@ import { formField } from '../form.js';
 import { stringSchema, whole } from '../schema.js';
 
 /** Deletes pods without a grace period. */
-export interface PodFault extends WithDuration, PodSelection {
+export interface PodKillFault extends WithDuration, PodSelection {
   readonly kind: 'podKill';
 }
 
-const describePods = ({ namespace, name, selector }: PodFault) => `${namespace}/${name ?? selector ?? ''}`;
+const describePods = ({ namespace, name, selector }: PodKillFault) => `${namespace}/${name ?? selector ?? ''}`;
 
-export const podKill: FaultType<PodFault> = {
+export const podKillFaultType: FaultType<PodKillFault> = {
   kind: 'podKill',
   isInstant: true,
   parse(fields) {

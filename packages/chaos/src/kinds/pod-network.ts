@@ -9,7 +9,7 @@ import type { PodNetworkFault, PodSet } from '../pod-fault.js';
 import { describePodSet, parsePodSet } from '../pod-set.js';
 import { formatBandwidth, formatDuration, formatRate } from '../quantities.js';
 import { booleanSchema } from '../schema.js';
-import { podsByNode, requireLookupResults } from '../site.js';
+import { groupPodUidsByNode, requireLookupResults } from '../site.js';
 import { trafficCarriers, trafficEffects } from '../traffic.js';
 
 const targetOf = (pods: PodSet): string => `pod/${describePodSet(pods)}`;
@@ -84,7 +84,7 @@ export const podDelay: FaultType<PodNetworkFault> = {
   },
 };
 
-export const podLink: FaultType<PodNetworkFault> = {
+export const podLinkFaultType: FaultType<PodNetworkFault> = {
   ...sharedDefinition,
   kind: 'podLink',
   parse(fields) {
@@ -92,7 +92,7 @@ export const podLink: FaultType<PodNetworkFault> = {
     const disturbance = {
       ...fields.readDuration('delay', { max: faultLimits.delayMsMax }),
       ...fields.readDuration('jitter', { max: faultLimits.delayMsMax }),
-      ...fields.rate('lossRate'),
+      ...fields.readRate('lossRate'),
       ...fields.readBandwidth(),
       ...(fields.readFlag('reset') ? { reset: true } : {}),
     };
@@ -104,12 +104,12 @@ export const podLink: FaultType<PodNetworkFault> = {
   },
   lookups: ({ from, to }) => ({ targets: [from, to].map(targetOf), needsNodeFacts: true }),
   effects(fault, cluster) {
-    const pin = (podSet: PodSet) => {
+    const resolvePodUids = (podSet: PodSet) => {
       const pods = requireLookupResults(cluster).pods(targetOf(podSet));
-      podsByNode(cluster, pods, 'cut'); // Throws if a pod's packets cannot be filtered.
+      groupPodUidsByNode(cluster, pods, 'cut'); // Throws if a pod's packets cannot be filtered.
       return { uids: pods.map(({ uid }) => uid) };
     };
-    const sides = { from: pin(fault.from), to: pin(fault.to) };
+    const sides = { from: resolvePodUids(fault.from), to: resolvePodUids(fault.to) };
     if (new Set([...sides.from.uids, ...sides.to.uids]).size > 1)
       return trafficEffects(fault, cluster.instanceNames, sides);
     throw new FaultError('fault.to', `must select different pods than ${describePodSet(fault.from)}`);

@@ -1,13 +1,13 @@
 import type { Effect } from '../effect.js';
 import type { FaultType, WithDuration } from '../fault-type.js';
 import { formField } from '../form.js';
-import { requireTargetOf } from '../place.js';
+import { requireValidTarget } from '../place.js';
 import {
   allAddresses,
   componentsOnNodeNetwork,
   nodeControllerCuts,
-  proxyCuts,
-  requireAbility,
+  proxyCutEffects,
+  requireCapability,
   resolveInstances,
   uncutPodWarnings,
 } from '../site.js';
@@ -21,17 +21,17 @@ export interface PowerOffFault extends WithDuration {
   readonly target: string;
 }
 
-export const powerOff: FaultType<PowerOffFault> = {
+export const powerOffFaultType: FaultType<PowerOffFault> = {
   kind: 'powerOff',
   parse: (fields) => ({
     kind: 'powerOff',
-    target: requireTargetOf(fields.take('target'), fields.pathOf('target'), ['nodes']),
+    target: requireValidTarget(fields.take('target'), fields.pathOf('target'), ['nodes']),
   }),
   describe: ({ target }) => `power off ${target}`,
   lookups: ({ target }) => ({ targets: [target], needsNodeFacts: true }),
   effects({ target }, cluster) {
     const nodes = resolveInstances(cluster, target);
-    const ranges = nodes.flatMap((node) => requireAbility(cluster, node, 'cut').ranges);
+    const ranges = nodes.flatMap((node) => requireCapability(cluster, node, 'cut').ranges);
     const effectsOnNode = (node: string): Effect[] => [
       { kind: 'node', at: node, fault: { action: 'powerOff' } },
       ...nodeControllerCuts(cluster, node),
@@ -41,7 +41,7 @@ export const powerOff: FaultType<PowerOffFault> = {
     ];
     return [
       ...nodes.flatMap(effectsOnNode),
-      ...proxyCuts(cluster, { from: { ranges }, to: allAddresses }, false),
+      ...proxyCutEffects(cluster, { from: { ranges }, to: allAddresses }, false),
     ];
   },
   warnings: ({ target }, cluster) => [

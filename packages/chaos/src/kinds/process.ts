@@ -1,14 +1,14 @@
-import type { Effect, Resolver } from '../effect.js';
+import type { Effect, TargetResolver } from '../effect.js';
 import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError } from '../fields.js';
 import { formField } from '../form.js';
-import { parsePlacementTarget, requireTargetOf, selectsNodes, selectsPods } from '../place.js';
+import { parsePlacementTarget, requireValidTarget, selectsNodes, selectsPods } from '../place.js';
 import { booleanSchema } from '../schema.js';
 import {
   componentsOnNode,
   componentsOnNodeNetwork,
-  podsByNode,
-  requireAbility,
+  groupPodUidsByNode,
+  requireCapability,
   requireLookupResults,
   resolveInstances,
   unsupportedReason,
@@ -65,7 +65,7 @@ const command: FaultType<ProcessFault>['command'] = {
   toFields: (positionals, { wholeNode }) => ({ target: positionals.join(' '), wholeNode }),
 };
 
-export const processType = (kind: ProcessFault['kind']): FaultType<ProcessFault> => ({
+export const processFaultType = (kind: ProcessFault['kind']): FaultType<ProcessFault> => ({
   kind,
   isInstant: kind === 'kill' || kind === 'restart',
   parse(fields) {
@@ -73,7 +73,7 @@ export const processType = (kind: ProcessFault['kind']): FaultType<ProcessFault>
     const target =
       kind === 'restart'
         ? fields.readTarget('target')
-        : requireTargetOf(
+        : requireValidTarget(
             fields.take('target'),
             fields.pathOf('target'),
             takesPods ? ['components', 'nodes', 'pods'] : ['components', 'nodes'],
@@ -117,19 +117,19 @@ export const processType = (kind: ProcessFault['kind']): FaultType<ProcessFault>
   form: { ...formsByKind[kind], submitText: ({ target }) => `${formsByKind[kind].title} ${target}` },
 });
 
-function podEffects({ kind, target, durationMs }: ProcessFault, cluster: Resolver): Effect[] {
+function podEffects({ kind, target, durationMs }: ProcessFault, cluster: TargetResolver): Effect[] {
   if (kind === 'kill' && durationMs !== undefined)
     throw new FaultError(
       'fault.duration',
       'does not apply to killing a pod, because its kubelet restarts it',
     );
   const selected = requireLookupResults(cluster).pods(target);
-  return podsByNode(cluster, selected, kind === 'kill' ? 'crash' : 'freeze').map(([at, pods]) =>
+  return groupPodUidsByNode(cluster, selected, kind === 'kill' ? 'crash' : 'freeze').map(([at, pods]) =>
     kind === 'kill' ? { kind: 'crash', at, pods } : { kind: 'node', at, fault: { action: 'freeze', pods } },
   );
 }
 
-function pauseWarnings(node: string, cluster: Resolver): string[] {
+function pauseWarnings(node: string, cluster: TargetResolver): string[] {
   const problem = unsupportedReason(cluster, node, 'freeze');
   const nodeOnlyComponents = componentsOnNodeNetwork(cluster, node);
   const shared = componentsOnNode(cluster, node).filter((name) => !nodeOnlyComponents.includes(name));
@@ -143,9 +143,9 @@ function pauseWarnings(node: string, cluster: Resolver): string[] {
 function instanceEffects(
   name: string,
   { kind, target, wholeNode = false }: ProcessFault,
-  cluster: Resolver,
+  cluster: TargetResolver,
 ): Effect[] {
-  if (kind === 'pause' && parsePlacementTarget(target) !== undefined) requireAbility(cluster, name, 'freeze');
+  if (kind === 'pause' && parsePlacementTarget(target) !== undefined) requireCapability(cluster, name, 'freeze');
   const instances = wholeNode ? [...new Set([name, ...componentsOnNode(cluster, name)])] : [name];
   if (kind === 'restart' || (kind === 'kill' && !wholeNode)) return instances.map((at) => ({ kind, at }));
   return instances.map((at) => ({

@@ -71,25 +71,25 @@ function shrink<State, Operation>(
 }
 
 /**
- * Returns the history without the operations in `removed`, and without all operations that observed them,
+ * Returns the history without the operations in `removedEntries`, and without all operations that observed them,
  * directly or indirectly.
  */
 function removeWithObservers<State, Operation>(
   model: Model<State, Operation>,
   entries: readonly HistoryEntry<Operation>[],
-  removed: Set<HistoryEntry<Operation>>,
+  removedEntries: Set<HistoryEntry<Operation>>,
 ): readonly HistoryEntry<Operation>[] {
-  const pending = [...removed];
-  for (let entry = pending.pop(); entry !== undefined; entry = pending.pop()) {
+  const pendingEntries = [...removedEntries];
+  for (let entry = pendingEntries.pop(); entry !== undefined; entry = pendingEntries.pop()) {
     const { operation } = entry;
     if (!model.isWrite(operation)) continue;
     for (const otherEntry of entries) {
-      if (removed.has(otherEntry) || !model.observes(otherEntry.operation, operation)) continue;
-      removed.add(otherEntry);
-      pending.push(otherEntry);
+      if (removedEntries.has(otherEntry) || !model.observes(otherEntry.operation, operation)) continue;
+      removedEntries.add(otherEntry);
+      pendingEntries.push(otherEntry);
     }
   }
-  return entries.filter((entry) => !removed.has(entry));
+  return entries.filter((entry) => !removedEntries.has(entry));
 }
 
 /**

@@ -46,7 +46,7 @@ export function checkLinearizable<State, Operation>(
 ): CheckResult<Operation> {
   const partitions = new Map<string, HistoryEntry<Operation>[]>();
   for (const entry of history) {
-    const partition = model.partition(entry.operation);
+    const partition = model.partitionOf(entry.operation);
     const entries = partitions.get(partition);
     if (entries === undefined) partitions.set(partition, [entry]);
     else entries.push(entry);
@@ -133,12 +133,12 @@ class Search<State, Operation> {
    * returns of entries of unknown outcome are not linked. -1 marks the end.
    */
   readonly #nextNode: Int32Array;
-  readonly #previous: Int32Array;
+  readonly #previousNode: Int32Array;
   readonly #placedBits: Uint32Array;
   /** Every completed entry below `#firstUnplaced` is placed, and no completed entry above `#highestPlaced` is. */
   #firstUnplaced = 0;
   #highestPlaced = -1;
-  #remaining: number;
+  #unplacedCount: number;
   readonly #visitedConfigurations = new Set<string>();
   readonly #frames: Frame<State>[] = [];
   #state: State;
@@ -163,11 +163,11 @@ class Search<State, Operation> {
     );
     this.#entries = [...completedEntries, ...unknown];
     this.#completedCount = completedEntries.length;
-    this.#remaining = completedEntries.length;
+    this.#unplacedCount = completedEntries.length;
     this.#placedBits = new Uint32Array(Math.ceil(this.#entries.length / 32) + 1);
     const entryCount = this.#entries.length;
     this.#nextNode = new Int32Array(1 + 2 * entryCount).fill(-1);
-    this.#previous = new Int32Array(1 + 2 * entryCount).fill(-1);
+    this.#previousNode = new Int32Array(1 + 2 * entryCount).fill(-1);
     this.#buildList();
   }
 
@@ -184,33 +184,33 @@ class Search<State, Operation> {
     let lastNode = 0;
     for (const { node } of events) {
       this.#nextNode[lastNode] = node;
-      this.#previous[node] = lastNode;
+      this.#previousNode[node] = lastNode;
       lastNode = node;
     }
   }
 
   run(): Order<State, Operation> {
     let cursor = this.#firstNode();
-    while (this.#remaining > 0) {
-      if (this.#visitedConfigurations.size > this.#configurationsMax) return this.#result('undecided');
+    while (this.#unplacedCount > 0) {
+      if (this.#visitedConfigurations.size > this.#configurationsMax) return this.#buildResult('undecided');
       // The cursor has reached the return of an operation that is not placed yet, so this order fails.
       if (cursor > this.#entries.length) {
         this.#recordFailure(cursor - 1 - this.#entries.length);
         const resumeNode = this.#backtrack();
-        if (resumeNode === undefined) return this.#result('violation');
+        if (resumeNode === undefined) return this.#buildResult('violation');
         cursor = resumeNode;
         continue;
       }
-      const placed = this.#tryPlace(cursor - 1);
-      if (placed === 'yes') cursor = this.#firstNode();
-      else if (placed === 'no') cursor = this.#nextNode[cursor] ?? -1;
+      const outcome = this.#tryPlace(cursor - 1);
+      if (outcome === 'yes') cursor = this.#firstNode();
+      else if (outcome === 'no') cursor = this.#nextNode[cursor] ?? -1;
       else {
         const resumeNode = this.#backtrack();
-        if (resumeNode === undefined) return this.#result('violation');
+        if (resumeNode === undefined) return this.#buildResult('violation');
         cursor = resumeNode;
       }
     }
-    return this.#result('linearizable');
+    return this.#buildResult('linearizable');
   }
 
   #firstNode(): number {
@@ -272,7 +272,7 @@ class Search<State, Operation> {
     this.#placedBits[wordIndex] = (this.#placedBits[wordIndex] ?? 0) | (1 << (index & 31));
     if (index >= this.#completedCount) return;
     this.#unlink(1 + this.#entries.length + index);
-    this.#remaining -= 1;
+    this.#unplacedCount -= 1;
     this.#highestPlaced = Math.max(this.#highestPlaced, index);
     while (this.#firstUnplaced < this.#completedCount && this.#isPlaced(this.#firstUnplaced)) this.#firstUnplaced += 1;
   }
@@ -286,7 +286,7 @@ class Search<State, Operation> {
     this.#placedBits[wordIndex] = (this.#placedBits[wordIndex] ?? 0) & ~(1 << (entryIndex & 31));
     if (entryIndex < this.#completedCount) {
       this.#relink(1 + this.#entries.length + entryIndex);
-      this.#remaining += 1;
+      this.#unplacedCount += 1;
       this.#highestPlaced = highestPlaced;
       this.#firstUnplaced = Math.min(this.#firstUnplaced, entryIndex);
     }
@@ -294,17 +294,17 @@ class Search<State, Operation> {
   }
 
   #unlink(node: number): void {
-    const previous = this.#previous[node] ?? 0;
+    const previous = this.#previousNode[node] ?? 0;
     const next = this.#nextNode[node] ?? -1;
     this.#nextNode[previous] = next;
-    if (next !== -1) this.#previous[next] = previous;
+    if (next !== -1) this.#previousNode[next] = previous;
   }
 
   #relink(node: number): void {
-    const previous = this.#previous[node] ?? 0;
+    const previous = this.#previousNode[node] ?? 0;
     const next = this.#nextNode[node] ?? -1;
     this.#nextNode[previous] = node;
-    if (next !== -1) this.#previous[next] = node;
+    if (next !== -1) this.#previousNode[next] = node;
   }
 
   #isPlaced(index: number): boolean {
@@ -328,7 +328,7 @@ class Search<State, Operation> {
     return key;
   }
 
-  #result(verdict: Verdict): Order<State, Operation> {
+  #buildResult(verdict: Verdict): Order<State, Operation> {
     const order =
       verdict === 'violation' ? (this.#longestOrder?.placed ?? []) : this.#frames.map((frame) => frame.entryIndex);
     let state = this.#model.initialState;

@@ -30,7 +30,7 @@ export interface Model<State, Operation> {
    * Operations of different partitions do not affect each other. Linearizability is local (Herlihy and Wing
    * 1990), so each partition is checked separately.
    */
-  partition(operation: Operation): string;
+  partitionOf(operation: Operation): string;
   /** False for operations that only read. */
   isWrite(operation: Operation): boolean;
   /**

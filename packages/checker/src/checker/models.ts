@@ -32,7 +32,7 @@ export const registerModel: Model<string | null, RegisterOperation> = {
   initialState: null,
   step: stepRegister,
   stateKey: (state) => (state === null ? '-' : `+${state}`),
-  partition: (operation) => operation.key,
+  partitionOf: (operation) => operation.key,
   isWrite: (operation) =>
     operation.type === 'write' || (operation.type === 'compareAndSwap' && operation.swapped !== false),
   observes: (observer, operation) => {
@@ -120,7 +120,7 @@ export const setModel: Model<readonly string[], SetOperation> = {
     return hasElement ? state.filter((element) => element !== operation.element) : state;
   },
   stateKey: (state) => state.join('\u0000'),
-  partition: (operation) => operation.set,
+  partitionOf: (operation) => operation.set,
   isWrite: (operation) => operation.type !== 'list',
   observes: (observer, operation) => {
     if (observer.type !== 'list' || operation.type === 'list' || observer.set !== operation.set) return false;
@@ -138,7 +138,7 @@ export const setModel: Model<readonly string[], SetOperation> = {
 
 /** The keys and values that a transaction compares, writes or reads. */
 
-type Pairs = readonly (readonly [key: string, value: Value])[];
+type KeyValuePairs = readonly (readonly [key: string, value: Value])[];
 
 export interface TxnOperation {
   readonly type: 'txn';
@@ -148,12 +148,12 @@ export interface TxnOperation {
    * The `puts` are executed only if all pairs in `compare` match. If `compare` and `puts` are both empty, the
    * transaction only reads `found`.
    */
-  readonly compare: Pairs;
-  readonly puts: Pairs;
+  readonly compare: KeyValuePairs;
+  readonly puts: KeyValuePairs;
   /** undefined when the response was lost. */
   readonly succeeded: boolean | undefined;
   /** Values read in the same transaction, before its puts. */
-  readonly found: Pairs;
+  readonly found: KeyValuePairs;
 }
 
 /**
@@ -180,7 +180,7 @@ export const txnModel: Model<ReadonlyMap<string, string>, TxnOperation> = {
       .map(([key, value]) => `${key}=${value}`)
       .sort()
       .join('\u0000'),
-  partition: (operation) => operation.group,
+  partitionOf: (operation) => operation.group,
   isWrite: (operation) => operation.puts.length > 0 && operation.succeeded !== false,
   observes: (observer, operation) => {
     if (observer.group !== operation.group) return false;
@@ -196,12 +196,12 @@ export const txnModel: Model<ReadonlyMap<string, string>, TxnOperation> = {
     );
   },
   describe: (operation) => {
-    const formatPairs = (pairs: Pairs) => pairs.map(([key, value]) => `${key}=${formatValue(value)}`).join(' ');
+    const formatPairs = (pairs: KeyValuePairs) => pairs.map(([key, value]) => `${key}=${formatValue(value)}`).join(' ');
     if (operation.puts.length === 0) return { call: 'read together', response: formatPairs(operation.found) };
-    const results = { true: 'done', false: `refused, found ${formatPairs(operation.found)}`, undefined: '?' };
+    const textByOutcome = { true: 'done', false: `refused, found ${formatPairs(operation.found)}`, undefined: '?' };
     return {
       call: `if ${formatPairs(operation.compare)} then ${formatPairs(operation.puts)}`,
-      response: results[`${operation.succeeded}`],
+      response: textByOutcome[`${operation.succeeded}`],
     };
   },
   describeState: (state) =>

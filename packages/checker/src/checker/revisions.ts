@@ -26,16 +26,16 @@ export function checkRevisions(entries: readonly RevisionEntry[]): string | unde
   }
   const entriesByCallTime = [...entries].sort((a, b) => a.calledAtMs - b.calledAtMs);
   const entriesByReturnTime = [...entries].sort((a, b) => a.returnedAtMs - b.returnedAtMs);
-  let returned = 0;
+  let returnedCount = 0;
   let highestCompleted: RevisionEntry | undefined;
   for (const entry of entriesByCallTime) {
     for (
-      let nextCompleted = entriesByReturnTime[returned];
+      let nextCompleted = entriesByReturnTime[returnedCount];
       nextCompleted !== undefined && nextCompleted.returnedAtMs < entry.calledAtMs;
-      nextCompleted = entriesByReturnTime[returned]
+      nextCompleted = entriesByReturnTime[returnedCount]
     ) {
       if (highestCompleted === undefined || nextCompleted.revision > highestCompleted.revision) highestCompleted = nextCompleted;
-      returned += 1;
+      returnedCount += 1;
     }
     if (highestCompleted === undefined) continue;
     if (entry.revision < highestCompleted.revision || (entry.changed && entry.revision === highestCompleted.revision))

@@ -36,7 +36,7 @@ export class WatchRecord {
     this.completeRevision = options.startRevision - 1;
   }
 
-  response(headerRevision: number, events: readonly WatchedEvent[]): void {
+  recordResponse(headerRevision: number, events: readonly WatchedEvent[]): void {
     for (const event of events) this.#recordEvent(event, headerRevision);
     if (headerRevision > this.completeRevision) this.completeRevision = headerRevision;
   }

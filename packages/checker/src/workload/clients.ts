@@ -98,7 +98,7 @@ class WorkloadClient {
     return `${this.#dependencies.name}.${this.#operationCount}`;
   }
 
-  #registerKey(): string {
+  #randomRegisterKey(): string {
     const { world, workload } = this.#dependencies;
     return `${workload.prefix}register/${world.random.int(workload.registers)}`;
   }
@@ -113,16 +113,16 @@ class WorkloadClient {
 
   async #operateOnRegister(): Promise<void> {
     const { name, world, recorder } = this.#dependencies;
-    const key = this.#registerKey();
+    const key = this.#randomRegisterKey();
     const roll = world.random.next();
     const calledAtMs = world.clock.monotonicMs();
     if (roll < 0.4) await this.#readRegister(key);
     else if (roll < 0.75) {
       const value = roll < 0.7 ? this.#uniqueValue() : undefined;
-      const outcome = await this.#commit(`write ${key}`, [], [put(key, value)], [], calledAtMs);
+      const outcome = await this.#commit(`write ${key}`, [], [writeOperation(key, value)], [], calledAtMs);
       if (outcome === 'refused') return;
       this.#recordWrites(outcome, [[key, value]]);
-      recorder.registers.push({
+      recorder.registerHistory.push({
         client: name,
         operation: { type: 'write', key, value },
         calledAtMs,
@@ -131,20 +131,20 @@ class WorkloadClient {
     } else await this.#swap(key);
   }
 
-  async #readRegister(key = this.#registerKey()): Promise<void> {
+  async #readRegister(key = this.#randomRegisterKey()): Promise<void> {
     const { name, world, recorder } = this.#dependencies;
     const calledAtMs = world.clock.monotonicMs();
-    const values = await this.#range(key, false);
+    const values = await this.#readRange(key, false);
     if (values === undefined) return;
     const entry = { client: name, calledAtMs, returnedAtMs: world.clock.monotonicMs() };
-    recorder.registers.push({ ...entry, operation: { type: 'read', key, found: values.get(key) } });
+    recorder.registerHistory.push({ ...entry, operation: { type: 'read', key, found: values.get(key) } });
   }
 
   async #swap(key: string): Promise<void> {
     const { name, world, recorder } = this.#dependencies;
     // This read is serializable, so the expected value may be old. The swap is then refused
     // and returns the current value.
-    const valuesBefore = await this.#range(key, true);
+    const valuesBefore = await this.#readRange(key, true);
     if (valuesBefore === undefined) return;
     const expected = valuesBefore.get(key);
     const value = this.#uniqueValue();
@@ -152,7 +152,7 @@ class WorkloadClient {
     const outcome = await this.#commit(
       `swap ${key}`,
       [compareEquals(key, expected)],
-      [put(key, value)],
+      [writeOperation(key, value)],
       [readOperation(key)],
       calledAtMs,
     );
@@ -163,7 +163,7 @@ class WorkloadClient {
       outcome === 'unknown' || swapped === true
         ? {}
         : { found: valuesOf(outcome.response).get(key), read: true };
-    recorder.registers.push({
+    recorder.registerHistory.push({
       client: name,
       operation: { type: 'compareAndSwap', key, expected, value, swapped, ...readFields },
       calledAtMs,
@@ -177,7 +177,7 @@ class WorkloadClient {
     const roll = world.random.next();
     const calledAtMs = world.clock.monotonicMs();
     if (roll < 0.35) {
-      const values = await this.#range(`${set}/`, false, true);
+      const values = await this.#readRange(`${set}/`, false, true);
       if (values === undefined) return;
       const elements = [...values.keys()].map((key) => key.slice(set.length + 1));
       const entry = { client: name, calledAtMs, returnedAtMs: world.clock.monotonicMs() };
@@ -188,7 +188,7 @@ class WorkloadClient {
     const type = roll < 0.75 ? 'add' : 'remove';
     const key = `${set}/${element}`;
     const value = type === 'add' ? this.#uniqueValue() : undefined;
-    const outcome = await this.#commit(`${type} ${key}`, [], [put(key, value)], [], calledAtMs);
+    const outcome = await this.#commit(`${type} ${key}`, [], [writeOperation(key, value)], [], calledAtMs);
     if (outcome === 'refused') return;
     this.#recordWrites(outcome, [[key, value]]);
     recorder.setHistory.push({
@@ -222,7 +222,7 @@ class WorkloadClient {
     const outcome = await this.#commit(
       `txn ${group}`,
       compare,
-      puts.map(([key, value]) => put(key, value)),
+      puts.map(([key, value]) => writeOperation(key, value)),
       keys.map(readOperation),
       calledAtMs,
     );
@@ -246,11 +246,11 @@ class WorkloadClient {
 
   async #readSerializable(): Promise<void> {
     const { workload } = this.#dependencies;
-    await this.#range(`${workload.prefix}register/`, true, true);
+    await this.#readRange(`${workload.prefix}register/`, true, true);
   }
 
   /** Values by key, or undefined when the call failed. */
-  async #range(
+  async #readRange(
     key: string,
     serializable: boolean,
     isPrefix = false,
@@ -339,7 +339,7 @@ function returnTimeMs(world: World, outcome: CallOutcome<unknown>): number {
   return outcome === 'unknown' ? Number.POSITIVE_INFINITY : world.clock.monotonicMs();
 }
 
-function put(key: string, value: Value): Operation {
+function writeOperation(key: string, value: Value): Operation {
   const keyBytes = encoder.encode(key);
   return value === undefined
     ? { type: 'deleteRange', key: keyBytes }

@@ -26,7 +26,7 @@ export interface Finding {
   /** The counterexample as lines of text. */
   readonly story: readonly string[];
   /** Renders an HTML page with the counterexample. Only for violations of linearizability. */
-  readonly page?: (notes: readonly string[]) => string;
+  readonly renderHtml?: (notes: readonly string[]) => string;
 }
 
 export interface HistoryCheckResult {
@@ -52,7 +52,7 @@ export function checkHistory(recorder: Recorder, bounds: LeaseBounds, options: C
     ) ??
     toFinding('leases', checkLeases(recorder.leases, bounds));
   const searches = [
-    search(registerModel, recorder.registers, options),
+    search(registerModel, recorder.registerHistory, options),
     search(setModel, recorder.setHistory, options),
     search(txnModel, recorder.txns, options),
   ];
@@ -83,7 +83,7 @@ function search<State, Operation>(
     property: 'linearizability',
     message: timeline[0] ?? '',
     story: timeline.slice(1),
-    page: (notes) => counterexampleHtml(counterexample, { title: 'Not linearizable', notes }),
+    renderHtml: (notes) => counterexampleHtml(counterexample, { title: 'Not linearizable', notes }),
   };
   return { undecided, configurations, finding };
 }

@@ -50,9 +50,9 @@ async function runOneLease(dependencies: LeaseClientDependencies, leaseNumber: n
   };
   recorder.leases.push(lease);
   const key = encoder.encode(`${prefix}lease/${name}.${leaseNumber}`);
-  const put = { type: 'put' as const, key, value: encoder.encode(`${name}.${leaseNumber}`), lease: id };
+  const putOperation = { type: 'put' as const, key, value: encoder.encode(`${name}.${leaseNumber}`), lease: id };
   try {
-    await store.txn({ compare: [], success: [put], failure: [] }, options);
+    await store.txn({ compare: [], success: [putOperation], failure: [] }, options);
     recorder.completedCount += 1;
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
@@ -60,8 +60,8 @@ async function runOneLease(dependencies: LeaseClientDependencies, leaseNumber: n
     if (error.code === 'leaseNotFound') lease.goneAtMs = now();
     return;
   }
-  let renewals = world.random.int(5);
-  const revokes = world.random.next() < 0.3;
+  let renewalsLeft = world.random.int(5);
+  const shouldRevoke = world.random.next() < 0.3;
   while (!stop() && lease.goneAtMs === undefined) {
     await world.timers.sleep(pollMs);
     const calledAtMs = now();
@@ -71,10 +71,10 @@ async function runOneLease(dependencies: LeaseClientDependencies, leaseNumber: n
       else lease.goneAtMs = now();
     }
     if (lease.goneAtMs !== undefined) break;
-    if (renewals > 0) {
-      renewals -= 1;
+    if (renewalsLeft > 0) {
+      renewalsLeft -= 1;
       await renew(dependencies, id, lease);
-    } else if (revokes && lease.revokedAtMs === undefined) {
+    } else if (shouldRevoke && lease.revokedAtMs === undefined) {
       lease.revokedAtMs = now();
       await attemptCall(recorder, store.leaseRevoke(id, options));
     }

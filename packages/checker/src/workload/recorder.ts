@@ -19,7 +19,7 @@ const decoder = new TextDecoder();
  * for consistency.
  */
 export class Recorder {
-  readonly registers: HistoryEntry<RegisterOperation>[] = [];
+  readonly registerHistory: HistoryEntry<RegisterOperation>[] = [];
   readonly setHistory: HistoryEntry<SetOperation>[] = [];
   readonly txns: HistoryEntry<TxnOperation>[] = [];
   readonly revisions: RevisionEntry[] = [];

@@ -98,7 +98,7 @@ async function watchOnce(dependencies: WatcherDependencies, record: WatchRecord)
           revision: kv.modRevision,
         }),
       );
-      record.response(fragment === true ? header.revision - 1 : header.revision, watchedEvents);
+      record.recordResponse(fragment === true ? header.revision - 1 : header.revision, watchedEvents);
     }
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;

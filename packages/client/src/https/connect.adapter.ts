@@ -86,10 +86,10 @@ function validateToken(text: string): string {
 async function createTokenReader({ disk, clock }: World, path: string, warn: (problem: string) => void) {
   const readTokenFile = async () => validateToken(await readPemFile(disk, path));
   let token = await readTokenFile();
-  let readMs = clock.monotonicMs();
+  let readAtMs = clock.monotonicMs();
   return async () => {
-    if (clock.monotonicMs() - readMs < tokenReloadMs) return token;
-    readMs = clock.monotonicMs();
+    if (clock.monotonicMs() - readAtMs < tokenReloadMs) return token;
+    readAtMs = clock.monotonicMs();
     try {
       token = await readTokenFile();
     } catch (error) {

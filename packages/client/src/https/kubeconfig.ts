@@ -54,18 +54,18 @@ async function readCurrentContext(disk: Pick<Disk, 'readFile'>, path: string): P
   const cluster = findNamedEntry(config, 'cluster', textOf(context, 'cluster') ?? '');
   const userName = textOf(context, 'user');
   const user = userName === undefined ? {} : findNamedEntry(config, 'user', userName);
-  for (const [field, remedy] of Object.entries(unsupported))
-    if (user[field] || cluster[field]) throw configError(`"${field}" is not supported: ${remedy}`);
+  for (const [field, hint] of Object.entries(unsupported))
+    if (user[field] || cluster[field]) throw configError(`"${field}" is not supported: ${hint}`);
   const server = textOf(cluster, 'server') ?? '';
   if (!server.startsWith('https://') || !URL.canParse(server))
     throw configError('the server of the cluster must be a URL like https://127.0.0.1:6443');
-  const pathOf = (fields: Fields, name: string) => {
+  const resolvePathField = (fields: Fields, name: string) => {
     const filePath = textOf(fields, name);
     return filePath === undefined ? undefined : resolve(dirname(path), filePath);
   };
   const readPem = async (fields: Fields, name: string) => {
     const base64Data = textOf(fields, `${name}-data`);
-    const filePath = pathOf(fields, name);
+    const filePath = resolvePathField(fields, name);
     const pem = base64Data === undefined ? filePath && (await readPemFile(disk, filePath)) : decodeBase64(base64Data);
     if (pem !== undefined && !pem.includes('-----BEGIN '))
       throw configError(`"${name}" is not in PEM format`);
@@ -82,7 +82,7 @@ async function readCurrentContext(disk: Pick<Disk, 'readFile'>, path: string): P
     certPem,
     keyPem,
     token: textOf(user, 'token'),
-    tokenFile: pathOf(user, 'tokenFile'),
+    tokenFile: resolvePathField(user, 'tokenFile'),
   };
 }
 

@@ -93,11 +93,11 @@ export async function startChild({ path, args, directory, env, onOutput }: Child
 }
 
 function failedChild(error: NodeJS.ErrnoException): Child {
-  const reasons: Readonly<Record<string, string>> = {
+  const reasonByCode: Readonly<Record<string, string>> = {
     ENOENT: 'it is missing, or so is the interpreter or the C library that it needs',
     EACCES: 'it is not executable for this user',
   };
-  const exited = Promise.resolve(`cannot be started: ${reasons[error.code ?? ''] ?? error.message}`);
+  const exited = Promise.resolve(`cannot be started: ${reasonByCode[error.code ?? ''] ?? error.message}`);
   return { pid: 0, exited, stop: async () => undefined, memoryBytes: () => 0 };
 }
 

@@ -7,7 +7,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
 import { ApiError, statusErrors } from '@kubelab/api';
 import type { Logger } from '@kubelab/telemetry';
-import { refuseUpgrade, requestUrl, serveHttpSafely, type TlsMaterial } from '@kubelab/world';
+import { refuseUpgrade, parseRequestUrl, serveHttpSafely, type TlsMaterial } from '@kubelab/world';
 import type { ApiRequest, ApiTransport } from '../transport.js';
 
 /** Above the apiserver's limit, so that an oversized body gets the apiserver's usual error. */
@@ -93,7 +93,7 @@ async function readApiRequest(httpRequest: IncomingMessage, token: string): Prom
     if (forwardedHeaderPattern.test(name))
       headers[name] = name.startsWith('impersonate-') ? values : values.join(',');
   if (!tokensEqual(authorization.slice('Bearer '.length), token)) headers.authorization = authorization;
-  const url = requestUrl(httpRequest);
+  const url = parseRequestUrl(httpRequest);
   return {
     method,
     path: url.pathname,
@@ -106,8 +106,8 @@ async function readApiRequest(httpRequest: IncomingMessage, token: string): Prom
 }
 
 function tokensEqual(presentedToken: string, token: string): boolean {
-  const [presentedBytes, right] = [Buffer.from(presentedToken), Buffer.from(token)];
-  return presentedBytes.length === right.length && timingSafeEqual(presentedBytes, right);
+  const [presentedBytes, expectedBytes] = [Buffer.from(presentedToken), Buffer.from(token)];
+  return presentedBytes.length === expectedBytes.length && timingSafeEqual(presentedBytes, expectedBytes);
 }
 
 async function readBody(httpRequest: IncomingMessage): Promise<Uint8Array> {

@@ -10,7 +10,7 @@ import { ObservedLease, type ObservedLeaseOptions } from './observed-lease.js';
 /** A program that fails at its start usually does so within this time. */
 const settleMs = 1_000;
 /** A custom program that makes no request counts as ready after this time. */
-const quietMs = 5_000;
+const readyWithoutRequestsMs = 5_000;
 /** The number of output lines kept to explain the program's exit, and the maximum length of each. */
 const lastLinesMax = 8;
 const lastLineLengthMax = 220;
@@ -137,7 +137,7 @@ export async function hostProgram(options: HostOptions): Promise<HostedProgram> 
     ready: () => {
       const ageMs = world.clock.monotonicMs() - startedMs;
       if (isStopping || failure !== undefined || ageMs < settleMs) return false;
-      wasReady = calls.anySucceeded || (mayMakeNoRequests && !calls.anySent && ageMs >= quietMs) || wasReady;
+      wasReady = calls.anySucceeded || (mayMakeNoRequests && !calls.anySent && ageMs >= readyWithoutRequestsMs) || wasReady;
       return wasReady;
     },
     stop: async () => {
@@ -151,23 +151,23 @@ export async function hostProgram(options: HostOptions): Promise<HostedProgram> 
 /** Returns a transport that shows all traffic to `lease` and `traces`. */
 function observeTransport(innerTransport: ApiTransport, lease: ObservedLease, traces: InferredTraces) {
   const calls = { anySent: false, anySucceeded: false };
-  const prepare = (request: ApiRequest): ApiRequest => {
+  const prepareRequest = (request: ApiRequest): ApiRequest => {
     calls.anySent = true;
     return { ...request, headers: preferJson(request), trace: request.trace ?? traces.traceFor(request) };
   };
   const transport: ApiTransport = {
     request: async (request) => {
-      const response = await innerTransport.request(prepare(request));
+      const response = await innerTransport.request(prepareRequest(request));
       calls.anySucceeded ||= response.code < 400;
       return lease.observe(request, response);
     },
     stream: async (request) => {
-      const stream = await innerTransport.stream(prepare(request));
+      const stream = await innerTransport.stream(prepareRequest(request));
       calls.anySucceeded ||= stream.code < 400;
       const isJson = stream.headers['content-type'] === 'application/json';
       const observeChunks = async function* () {
         for await (const chunk of stream) {
-          if (isJson) traces.received(request.path, chunk.bytes, chunk.trace);
+          if (isJson) traces.recordWatchChunk(request.path, chunk.bytes, chunk.trace);
           yield chunk;
         }
       };

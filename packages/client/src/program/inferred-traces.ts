@@ -7,7 +7,7 @@ import type { ApiRequest } from '../transport.js';
 /** The maximum number of remembered object changes. The oldest change is dropped first. */
 const changesMax = 2_048;
 /** A write counts as a reaction to a change only within this time. */
-const reactionMs = 10_000;
+const reactionWindowMs = 10_000;
 const uidPattern = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g;
 /** Captures the namespace, the resource and the name. */
 const apiPathPattern = /^\/(?:api|apis\/[^/]+)\/[^/]+(?:\/namespaces\/([^/]+))?\/([^/]+)(?:\/([^/]+))?/;
@@ -47,7 +47,7 @@ export class InferredTraces {
    * Records the events that the program receives on the watch at `path`. `bytes` must contain whole lines of
    * JSON.
    */
-  received(path: string, bytes: Uint8Array, trace: Traceparent | undefined): void {
+  recordWatchChunk(path: string, bytes: Uint8Array, trace: Traceparent | undefined): void {
     const resource = apiPathPattern.exec(path)?.[2];
     // Leases are skipped: each renewal would continue the previous renewal's trace forever.
     if (!isSampled(trace) || resource === 'leases') return;
@@ -72,7 +72,7 @@ export class InferredTraces {
     if (method === 'GET' || this.#changes.size === 0) return undefined;
     const [, namespace, resource, name] = apiPathPattern.exec(path) ?? [];
     const key = `${resource} ${namespace === undefined ? '' : `${namespace}/`}${name}`;
-    const sinceMs = this.#clock.monotonicMs() - reactionMs;
+    const sinceMs = this.#clock.monotonicMs() - reactionWindowMs;
     const [latestChange] = [key, ...(decoder.decode(body).match(uidPattern) ?? [])]
       .flatMap((reference) => this.#changes.get(reference) ?? [])
       .filter(({ atMs }) => atMs >= sinceMs)

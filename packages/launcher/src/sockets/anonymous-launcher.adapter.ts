@@ -19,7 +19,7 @@ export const firstFreeDescriptor = 5;
  * launcher.
  */
 export function withAnonymousLauncher<T>(
-  planFor: (architecture: Architecture) => Uint8Array,
+  buildPlan: (architecture: Architecture) => Uint8Array,
   start: (command: LauncherCommand) => T,
 ): T {
   const architecture = process.arch === 'x64' ? 'amd64' : process.arch;
@@ -28,7 +28,7 @@ export function withAnonymousLauncher<T>(
   const descriptors: number[] = [];
   try {
     descriptors.push(openUnlinkedFile(launcherExecutable(architecture)));
-    descriptors.push(openUnlinkedFile(planFor(architecture)));
+    descriptors.push(openUnlinkedFile(buildPlan(architecture)));
     return start({ command: '/proc/self/fd/3', args: ['/proc/self/fd/4'], descriptors });
   } finally {
     for (const descriptor of descriptors) closeSync(descriptor);
@@ -36,16 +36,16 @@ export function withAnonymousLauncher<T>(
 }
 
 function openUnlinkedFile(content: Uint8Array): number {
-  const parents = [tmpdir(), '/var/tmp', '/dev/shm'];
+  const tempDirectories = [tmpdir(), '/var/tmp', '/dev/shm'];
   let cause: unknown;
-  for (const parent of parents) {
+  for (const parent of tempDirectories) {
     try {
       return writeAndUnlink(mkdtempSync(`${parent}/kubelab-launcher-`), content);
     } catch (error) {
       cause = error;
     }
   }
-  throw new Error(`none of ${parents.join(', ')} is writable and allows executables; set TMPDIR`, { cause });
+  throw new Error(`none of ${tempDirectories.join(', ')} is writable and allows executables; set TMPDIR`, { cause });
 }
 
 function writeAndUnlink(directory: string, content: Uint8Array): number {

@@ -23,7 +23,7 @@ interface PendingRequest {
  * requests. The relay starts on demand, and runs until close() or until this process exits.
  */
 export class SocketTable {
-  readonly #pending: PendingRequest[] = [];
+  readonly #pendingRequests: PendingRequest[] = [];
   #relay: ChildProcess | undefined;
   #unparsed: Buffer = Buffer.alloc(0);
 
@@ -61,7 +61,7 @@ export class SocketTable {
     this.#relay?.stdout?.destroy();
     this.#relay = undefined;
     this.#unparsed = Buffer.alloc(0);
-    for (const { reject } of this.#pending.splice(0)) reject(reason);
+    for (const { reject } of this.#pendingRequests.splice(0)) reject(reason);
   }
 
   #send(messages: Uint8Array, namespacePath: string): Promise<Result[]> {
@@ -75,7 +75,7 @@ export class SocketTable {
         process.nextTick(() => stdin.uncork());
       }
       stdin?.write(request);
-      this.#pending.push({ results: [], resolve, reject });
+      this.#pendingRequests.push({ results: [], resolve, reject });
     });
   }
 
@@ -108,12 +108,12 @@ export class SocketTable {
   }
 
   #handleMessage(type: number, body: Buffer): void {
-    const [request] = this.#pending;
+    const [request] = this.#pendingRequests;
     if (request === undefined) return;
     const { results, resolve, reject } = request;
     const status = body.readInt32LE(0);
     if (type === relayEndType) {
-      this.#pending.shift();
+      this.#pendingRequests.shift();
       if (status < 0) reject(kernelError(status));
       else if (results.length > resultsMax) reject(new Error(`there are more than ${resultsMax} sockets`));
       else resolve(results);

@@ -32,18 +32,18 @@ interface Entry {
 export async function openCache(
   disk: Disk,
   { directory, bytesMax }: CacheSettings,
-  remove: RemoveFolder,
+  removeFolder: RemoveFolder,
 ): Promise<OpenCache> {
   await disk.makeDirectory(directory);
   const root = `${await realpath(directory)}/${rootName}`;
-  await makePrivate(root, remove);
+  await makePrivate(root, removeFolder);
   for (const name of [...entryKinds, 'runs']) await disk.makeDirectory(`${root}/${name}`);
   const { binding, lock } = await beginRun(disk, { root, bytesMax });
   const { scratch } = binding;
   const trim = async (): Promise<void> => {
     await evict(binding);
     for (const entry of await readdir(scratch, { withFileTypes: true }))
-      if (entry.isDirectory()) await remove(`${scratch}/${entry.name}`);
+      if (entry.isDirectory()) await removeFolder(`${scratch}/${entry.name}`);
   };
   await trim().catch(async (error) => {
     await lock.release();
@@ -68,7 +68,7 @@ export async function cacheUsage(directory: string): Promise<CacheUsage> {
   return { downloadedBytes: bytesOf('downloaded'), unpackedBytes: bytesOf('unpacked') };
 }
 
-async function makePrivate(root: string, remove: RemoveFolder): Promise<void> {
+async function makePrivate(root: string, removeFolder: RemoveFolder): Promise<void> {
   await mkdir(root, { recursive: true, mode: 0o700 });
   const stats = await lstat(root);
   if (!stats.isDirectory() || stats.uid !== (process.getuid?.() ?? stats.uid))
@@ -76,7 +76,7 @@ async function makePrivate(root: string, remove: RemoveFolder): Promise<void> {
   await chmod(root, 0o700);
   // If other users had write access, they could have forged unpacked layers and their checksums, so those
   // layers are deleted. Downloaded blobs stay, because their digests cannot be forged.
-  if ((stats.mode & 0o022) !== 0) await remove(`${root}/unpacked`);
+  if ((stats.mode & 0o022) !== 0) await removeFolder(`${root}/unpacked`);
 }
 
 /**
@@ -87,7 +87,7 @@ async function beginRun(
   { root, bytesMax }: Omit<CacheBinding, 'scratch'>,
 ): Promise<{ binding: CacheBinding; lock: FolderLock }> {
   // Without this lock, a scratch folder that is not locked yet would look abandoned.
-  const registration = await disk.lock(root, { holder, waitMs: lockWaitMs });
+  const rootLock = await disk.lock(root, { holder, waitMs: lockWaitMs });
   try {
     const existingRuns = await readdir(`${root}/runs`);
     const binding = { root, bytesMax, scratch: await mkdtemp(`${root}/runs/run-`) };
@@ -95,7 +95,7 @@ async function beginRun(
       if (await isAbandoned(disk, `${root}/runs/${name}`)) await discard(binding, `runs/${name}`);
     return { binding, lock: await disk.lock(binding.scratch, { holder, waitMs: 0 }) };
   } finally {
-    await registration.release();
+    await rootLock.release();
   }
 }
 

@@ -194,12 +194,12 @@ function streamOf<RequestInput, Response>(
     send: (request) => {
       call.write(request);
     },
-    responses: responsesOf(call, status),
+    responses: readResponses(call, status),
     cancel: () => call.cancel(),
   };
 }
 
-async function* responsesOf<RequestInput, Response>(
+async function* readResponses<RequestInput, Response>(
   call: ClientDuplexStream<RequestInput, Response>,
   status: Promise<StatusObject>,
 ): AsyncGenerator<Response> {

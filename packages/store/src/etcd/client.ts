@@ -90,9 +90,9 @@ class EtcdStore implements Store {
   range(request: RangeRequest, options?: StoreCallOptions): Promise<RangeResponse> {
     const deadlineAtMs = this.#world.clock.monotonicMs() + (options?.deadlineMs ?? deadlineMsDefault);
     const requireLeader = request.serializable !== true;
-    return readInPages(request, async (page) => {
+    return readInPages(request, async (pageRequest) => {
       const deadlineMs = deadlineAtMs - this.#world.clock.monotonicMs();
-      const response = await this.#call(kvMethods.range, page, {
+      const response = await this.#call(kvMethods.range, pageRequest, {
         ...options,
         deadlineMs,
         write: false,
@@ -225,12 +225,12 @@ class EtcdStore implements Store {
         else if (!isHung) this.#endpoints.failOverFrom(endpoint);
         if (!mayRetry(failure, write)) throw failure;
         // If the deadline cut the last attempt short, the previous error is the more useful one.
-        const reason =
+        const errorToReport =
           clock.monotonicMs() >= deadlineAtMs - 1 && deadlineMs < firstAttemptTimeoutMs
             ? (previousError ?? failure)
             : failure;
-        if (clock.monotonicMs() + delayMs >= deadlineAtMs) throw deadlineError(reason);
-        previousError = reason;
+        if (clock.monotonicMs() + delayMs >= deadlineAtMs) throw deadlineError(errorToReport);
+        previousError = errorToReport;
         if (isHung) tryMs *= 2;
       }
       await timers.sleep(delayMs * (0.5 + random.next() / 2));

@@ -58,11 +58,11 @@ async function fetchCompactRevision(
     if (code === 'futureRevision') return 0; // Nothing was ever written.
     if (code !== 'compacted') throw error;
   }
-  const reply = await fetchFirstResponse(world, channel, {
+  const watchResponse = await fetchFirstResponse(world, channel, {
     method: watchMethod,
     request: { create: { key: smallestKey, startRevision: 1 } },
     callOptions,
     matches: (response) => response.compactRevision > 0,
   });
-  return reply.compactRevision;
+  return watchResponse.compactRevision;
 }

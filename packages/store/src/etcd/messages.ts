@@ -52,7 +52,7 @@ export const event = message({
   prevKv: packedReader(3, () => keyValue),
 });
 
-function refuseSort(): never {
+function throwInvalidSort(): never {
   throw invalidArgument('invalid sort option');
 }
 
@@ -61,8 +61,8 @@ export const rangeRequest = message({
   rangeEnd: optionalBytes(2),
   limit: int(3),
   revision: int(4),
-  sortOrder: choice(5, ['none', 'ascend', 'descend'], refuseSort),
-  sortTarget: choice(6, ['key', 'version', 'createRevision', 'modRevision', 'value'], refuseSort),
+  sortOrder: choice(5, ['none', 'ascend', 'descend'], throwInvalidSort),
+  sortTarget: choice(6, ['key', 'version', 'createRevision', 'modRevision', 'value'], throwInvalidSort),
   serializable: bool(7),
   keysOnly: bool(8),
   countOnly: bool(9),

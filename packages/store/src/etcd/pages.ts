@@ -1,7 +1,7 @@
 import { type KeyValue, type RangeRequest, type RangeResponse, StoreError } from '../contract.js';
 
 /** Keys per request. A response of this size blocks neither etcd nor this process for long. */
-const pageKeys = 10_000;
+const keysPerPage = 10_000;
 /**
  * If a compaction removes the revision between two pages, the read starts again at the current
  * revision, up to this many times in all.
@@ -33,19 +33,19 @@ async function readAllPages(
   readRange: (request: RangeRequest) => Promise<RangeResponse>,
 ): Promise<RangeResponse> {
   const keysMax = (request.limit ?? 0) === 0 ? Number.POSITIVE_INFINITY : (request.limit ?? 0);
-  const limit = Math.min(keysMax, pageKeys);
+  const limit = Math.min(keysMax, keysPerPage);
   const firstPage = await readRange({ ...request, limit });
   const revision = (request.revision ?? 0) === 0 ? firstPage.header.revision : request.revision;
   const pages: (readonly KeyValue[])[] = [firstPage.kvs];
-  let received = firstPage.kvs.length;
+  let receivedCount = firstPage.kvs.length;
   let { more } = firstPage;
-  while (more && received < keysMax) {
+  while (more && receivedCount < keysMax) {
     const lastKeyValue = pages.at(-1)?.at(-1);
     if (lastKeyValue === undefined) break;
     const key = keyAfter(lastKeyValue.key);
-    const page = await readRange({ ...request, key, revision, limit: Math.min(keysMax - received, pageKeys) });
+    const page = await readRange({ ...request, key, revision, limit: Math.min(keysMax - receivedCount, keysPerPage) });
     pages.push(page.kvs);
-    received += page.kvs.length;
+    receivedCount += page.kvs.length;
     more = page.more;
   }
   return { ...firstPage, kvs: pages.length === 1 ? firstPage.kvs : pages.flat(), more };

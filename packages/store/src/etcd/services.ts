@@ -10,13 +10,13 @@ export interface Method<Request, RequestInput, Response, ResponseInput> {
   readonly response: MessageType<Response, ResponseInput>;
 }
 
-function createMethodFactory(prefix: string) {
+function createMethodFactory(serviceName: string) {
   return <Request, RequestInput, Response, ResponseInput>(
     method: string,
     request: MessageType<Request, RequestInput>,
     response: MessageType<Response, ResponseInput>,
   ): Method<Request, RequestInput, Response, ResponseInput> => ({
-    path: `/${prefix}/${method}`,
+    path: `/${serviceName}/${method}`,
     request,
     response,
   });

@@ -111,11 +111,11 @@ const table: Readonly<Record<StoreErrorCode, EtcdError>> = {
   corrupt: { grpcCode: 'dataLoss', texts: ['corrupt cluster'] },
 };
 
-const prefix = 'etcdserver: ';
+const messagePrefix = 'etcdserver: ';
 
 const storeCodesByMessage = new Map<string, StoreErrorCode>();
 for (const [code, { texts }] of Object.entries(table))
-  for (const text of texts) if (isStoreErrorCode(code)) storeCodesByMessage.set(`${prefix}${text}`, code);
+  for (const text of texts) if (isStoreErrorCode(code)) storeCodesByMessage.set(`${messagePrefix}${text}`, code);
 
 function isStoreErrorCode(code: string): code is StoreErrorCode {
   return Object.hasOwn(table, code);
@@ -134,7 +134,7 @@ export function toGrpcStatus(error: unknown): GrpcStatus {
   if (!(error instanceof StoreError)) return { code: grpcCodes.internal, details: textOf(error) };
   const { grpcCode, texts } = table[error.code];
   const isKnownText = storeCodesByMessage.get(error.message) === error.code;
-  const details = isKnownText || error.code === 'invalidArgument' ? error.message : `${prefix}${texts[0]}`;
+  const details = isKnownText || error.code === 'invalidArgument' ? error.message : `${messagePrefix}${texts[0]}`;
   return { code: grpcCodes[grpcCode], details };
 }
 
@@ -160,7 +160,7 @@ export function fromGrpcStatus(status: GrpcStatus, options: { readonly write: bo
   const knownCode = storeCodesByMessage.get(status.details);
   const unsent =
     (status.code === grpcCodes.unavailable && neverSentPattern.test(status.details)) ||
-    status.details === `${prefix}rpc not supported for learner`;
+    status.details === `${messagePrefix}rpc not supported for learner`;
   const code = knownCode ?? toStoreCode(status.code);
   const isOutcomeUnknown = code === 'unavailable' || code === 'timeout' || code === 'answerTooLarge';
   const retryable = unsent || code === 'noLeader' || code === 'tooManyRequests';

@@ -39,12 +39,12 @@ export class ConnectionCounter {
   }
 
   /** Counts one connection to a Service port, given as `NAMESPACE/SERVICE` or `NAMESPACE/SERVICE:PORT`. */
-  add(port: string, outcome: CountedOutcome, openedAtMs: number): void {
+  add(servicePort: string, outcome: CountedOutcome, openedAtMs: number): void {
     if (!this.#journal.isEnabled) return;
-    let count = this.#counts.get(port);
+    let count = this.#counts.get(servicePort);
     if (count === undefined) {
       count = { fromMs: openedAtMs, toMs: openedAtMs, succeeded: 0, failed: 0 };
-      this.#counts.set(port, count);
+      this.#counts.set(servicePort, count);
       this.#timer ??= this.#timers.setTimeout(() => this.flush(), periodMs);
     }
     count.fromMs = Math.min(count.fromMs, openedAtMs);

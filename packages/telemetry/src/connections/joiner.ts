@@ -17,7 +17,7 @@ const queryWindowMs = 5_000;
 const entriesMax = 16_384;
 const queriesPerNameMax = 32;
 /** The roles of hops, ordered from the pod back to the client. */
-const roles: readonly Hop['role'][] = ['ingress', 'kube-proxy', 'load-balancer', 'endpoint'];
+const roleOrder: readonly Hop['role'][] = ['ingress', 'kube-proxy', 'load-balancer', 'endpoint'];
 
 type HopRecord = MessageRecord & { readonly hop: Hop };
 /** The record of a connection's last hop, with the hop replaced by the whole connection. */
@@ -56,7 +56,7 @@ export class ConnectionJoiner {
    */
   take(nowMs: number): ConnectionRecord[] {
     const completedRecords: ConnectionRecord[] = [];
-    for (const role of roles)
+    for (const role of roleOrder)
       for (const [id, { record, sinceMs }] of this.#pendingHops) {
         if (record.hop.role !== role || nowMs - sinceMs < settleMs) continue;
         const { hop, ...message } = record;
@@ -74,7 +74,7 @@ export class ConnectionJoiner {
 
   #hopsUpTo(hop: Hop): Connection['hops'] {
     const previousHop = this.#hopsByUpstream.get(hop.source);
-    if (previousHop === undefined || !hasNextHop(previousHop) || roles.indexOf(previousHop.role) <= roles.indexOf(hop.role))
+    if (previousHop === undefined || !hasNextHop(previousHop) || roleOrder.indexOf(previousHop.role) <= roleOrder.indexOf(hop.role))
       return [hop];
     // Source ports are reused, so the two hops must also overlap in time.
     const startOffsetMs = hop.startMs - previousHop.startMs;

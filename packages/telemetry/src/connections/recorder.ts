@@ -97,9 +97,9 @@ export class HopRecorder {
     if (!hasFailed({ outcome })) return false;
     const second = Math.floor(this.#options.telemetry.tracer.nowMs() / 1_000);
     if (second !== this.#failureCounts.second) this.#failureCounts = { second, denied: 0, failed: 0 };
-    const quota = outcome === 'denied' ? 'denied' : 'failed';
-    this.#failureCounts[quota] += 1;
-    return this.#failureCounts[quota] <= failuresPerSecondMax;
+    const quotaKind = outcome === 'denied' ? 'denied' : 'failed';
+    this.#failureCounts[quotaKind] += 1;
+    return this.#failureCounts[quotaKind] <= failuresPerSecondMax;
   }
 }
 
@@ -145,7 +145,7 @@ export class HopTrace {
     this.#startMs = startMs;
     this.#admit = admit;
     this.#tryStartRecording('open');
-    this.#recordLater();
+    this.#scheduleOpenRecord();
   }
 
   /** If false, only a failure is recorded, and callers skip the details that cost system calls. */
@@ -174,17 +174,17 @@ export class HopTrace {
   countBytes(direction: 'sent' | 'received', bytes: number): void {
     if (direction === 'sent') this.#sentBytes += bytes;
     else this.#receivedBytes += bytes;
-    if (this.#timer === undefined && !this.#hasEnded && isWatched(this.#options)) this.#recordLater();
+    if (this.#timer === undefined && !this.#hasEnded && isWatched(this.#options)) this.#scheduleOpenRecord();
   }
 
-  /** Records that traffic has stopped flowing. Further calls do nothing until `resumed` is called. */
+  /** Records that traffic has stopped flowing. Further calls do nothing until `markResumed` is called. */
   stalled(cause: StallCause, detail: string): void {
     if (this.#stalledAtMs !== undefined || this.#hasEnded) return;
     this.#stalledAtMs = this.#elapsedMs();
     this.#record('open', '', { cause, detail });
   }
 
-  resumed(): void {
+  markResumed(): void {
     if (this.#stalledAtMs === undefined || this.#hasEnded) return;
     const seconds = (this.#elapsedMs() - this.#stalledAtMs) / 1_000;
     this.#stalledAtMs = undefined;
@@ -227,7 +227,7 @@ export class HopTrace {
     return Math.max(0, Math.round(elapsedMs * 10) / 10);
   }
 
-  #recordLater(): void {
+  #scheduleOpenRecord(): void {
     if (!this.isRecorded) return;
     this.#timer = this.#options.timers.setTimeout(() => {
       this.#timer = undefined;

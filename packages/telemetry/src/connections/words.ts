@@ -55,18 +55,18 @@ export function shortKey(key: string): string {
 /** Returns the names from the client to the last backend that was tried. */
 export function routeNamesOf(connection: Connection): string[] {
   const { hops } = connection;
-  const proxies = hops.map(({ by, ingress }) =>
+  const proxyNames = hops.map(({ by, ingress }) =>
     ingress === undefined ? by : `ingress/${shortKey(ingress)}`,
   );
   const backend = lastHop(connection).attempts.at(-1)?.name ?? [];
-  return [shortKey(hops[0].clientPod ?? 'client'), ...proxies].concat(backend);
+  return [shortKey(hops[0].clientPod ?? 'client'), ...proxyNames].concat(backend);
 }
 
 /**
  * Returns why the connection failed, stalled or was retried, or why its backend pod is unknown. Returns '' if
  * there is nothing to explain.
  */
-export function remarkOn(connection: Connection): string {
+export function explainConnection(connection: Connection): string {
   if (hasFailed(connection)) return connection.reason;
   const { outcome, reason, stall } = lastHop(connection);
   if (stall !== undefined) return stall.detail;

@@ -4,7 +4,7 @@
 import { isRecord, propertiesOf, valueAt } from '@kubelab/world/helpers';
 import type { MessageContent } from '../contract.js';
 import { hiddenPlaceholder, type Resource, withoutSecrets } from '../redaction/live-messages.js';
-import { decodeForDisplay, type Fields, type Parse } from './values.js';
+import { decodeForDisplay, type Fields, type BodyParser } from './values.js';
 
 /**
  * Matches the API paths whose bodies may be shown. It excludes paths with percent escapes, with "." or ".."
@@ -19,7 +19,7 @@ const objectPathPattern = new RegExp(
   ].join(''),
 );
 /** The path below `proxy` belongs to an application, so it is hidden. */
-const proxiedPath = /(\/(?:pods|services|nodes)\/[^/]+\/proxy\/).+/;
+const proxiedPathPattern = /(\/(?:pods|services|nodes)\/[^/]+\/proxy\/).+/;
 const shownParameters =
   /^(watch|limit|resourceVersion|(label|field)Selector|fieldManager|force|dryRun|timeoutSeconds)$/;
 const eventsMax = 20;
@@ -47,13 +47,13 @@ export function parseRequestHead(head: unknown): ApiRequestHead {
 export function apiRequestContent(
   { method, path, query, headers }: ApiRequestHead,
   bytes: Uint8Array,
-  parse?: Parse,
+  parse?: BodyParser,
 ): MessageContent {
-  const isShownResource = resourceOf(path) !== undefined;
+  const isShownResource = parseResource(path) !== undefined;
   const parameters = Object.entries(query).flatMap(([name, value]) =>
     isShownResource && value !== undefined && shownParameters.test(name) ? [`${name}=${value}`] : [],
   );
-  const shownPath = path.replace(proxiedPath, `$1${hiddenPlaceholder}`);
+  const shownPath = path.replace(proxiedPathPattern, `$1${hiddenPlaceholder}`);
   const request = `${method} ${shownPath}${parameters.length === 0 ? '' : `?${parameters.join('&')}`}`;
   const contentType = isShownResource ? headers['content-type'] : undefined;
   return { body: { request, contentType, body: decodeBody(path, bytes, parse) } };
@@ -63,14 +63,14 @@ export function apiResponseContent(
   path: string,
   code: number,
   bytes: Uint8Array,
-  parse?: Parse,
+  parse?: BodyParser,
 ): MessageContent {
   return { body: { code, body: decodeBody(path, bytes, parse) } };
 }
 
 /** Decodes a chunk of a watch stream, which has one event per line. Logs and proxied streams stay hidden. */
 export function watchContent(path: string, bytes: Uint8Array): MessageContent | undefined {
-  const resource = resourceOf(path);
+  const resource = parseResource(path);
   if (resource === undefined) return undefined;
   const events: unknown[] = [];
   const revisions: number[] = [];
@@ -90,13 +90,13 @@ export function watchContent(path: string, bytes: Uint8Array): MessageContent | 
   return { body: events.length === 1 ? events[0] : events, revisions };
 }
 
-function resourceOf(path: string): Resource | undefined {
+function parseResource(path: string): Resource | undefined {
   const { group = '', resource } = objectPathPattern.exec(path)?.groups ?? {};
   return resource === undefined ? undefined : { group, resource };
 }
 
-function decodeBody(path: string, bytes: Uint8Array, parse: Parse | undefined): unknown {
-  const resource = resourceOf(path);
+function decodeBody(path: string, bytes: Uint8Array, parse: BodyParser | undefined): unknown {
+  const resource = parseResource(path);
   if (resource === undefined) return bytes.byteLength === 0 ? undefined : hiddenPlaceholder;
   return decodeForDisplay(bytes, (value) => redactBody(resource, value), parse);
 }

@@ -49,15 +49,15 @@ export interface OpenedMessage extends OpenedPart {
  * to see its content and its response.
  */
 export class MessageArchive {
-  readonly #perList: number;
+  readonly #messagesPerList: number;
   /** Message lists, keyed by direction and rank, the least recently used first. */
   readonly #messageLists = new Map<string, ListedMessage[]>();
   readonly #contents = { routine: new ContentCache(), ordinary: new ContentCache(), decisive: new ContentCache() };
   readonly #writesByRevision = new Map<number, WriteDifference>();
   #lastId = 0;
 
-  constructor(perList: number) {
-    this.#perList = perList;
+  constructor(messagesPerList: number) {
+    this.#messagesPerList = messagesPerList;
   }
 
   add({ content, ...record }: CapturedRecord): ListedMessage {
@@ -66,7 +66,7 @@ export class MessageArchive {
     const rank = rankOf(record);
     const key = `${record.from}>${record.to} ${rank}`;
     const list = this.#messageLists.get(key) ?? [];
-    if (list.push(message) > this.#perList) list.shift();
+    if (list.push(message) > this.#messagesPerList) list.shift();
     setBounded(this.#messageLists, listsMax, key, list);
     if (content === undefined) return message;
     this.#contents[rank].add(message.id, content, charactersMax[rank]);
@@ -138,20 +138,20 @@ const raftRequestKinds = /^(PreVote|RequestVote|AppendEntries|ReadIndex)$/;
 
 /** Raft's messages have no ids. A reply repeats an index, a round or the term of its request. */
 function isRaftReply(request: unknown, reply: unknown): boolean {
-  const repeats = (name: string, nameInReply = name) =>
+  const replyEchoes = (name: string, nameInReply = name) =>
     valueAt(request, name) !== undefined && valueAt(request, name) === valueAt(reply, nameInReply);
   switch (valueAt(request, 'type')) {
     case 'appendEntries':
       // One reply can acknowledge several AppendEntries messages.
       return (
-        repeats('prevIndex', 'rejectedIndex') ||
-        (repeats('term') && Number(valueAt(reply, 'matchIndex')) >= Number(valueAt(request, 'lastIndex')))
+        replyEchoes('prevIndex', 'rejectedIndex') ||
+        (replyEchoes('term') && Number(valueAt(reply, 'matchIndex')) >= Number(valueAt(request, 'lastIndex')))
       );
     case 'preVote':
     case 'requestVote':
-      return repeats('term') || valueAt(reply, 'granted') === false;
+      return replyEchoes('term') || valueAt(reply, 'granted') === false;
     default:
-      return repeats('round') || repeats('context');
+      return replyEchoes('round') || replyEchoes('context');
   }
 }
 

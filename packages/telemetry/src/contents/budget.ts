@@ -10,7 +10,7 @@ const refillBytes = 32 * 1024;
  */
 const costRange = { bytesMin: 512, bytesMax: 512 * 1024 };
 /** Messages of each rank are decoded only while more than this many bytes of the budget remain. */
-const reserves: Readonly<Record<Rank, number>> = { routine: 2 * 2 ** 20, ordinary: 2 ** 20, decisive: 0 };
+const reservedBytes: Readonly<Record<Rank, number>> = { routine: 2 * 2 ** 20, ordinary: 2 ** 20, decisive: 0 };
 /** Limits for one body: total characters, characters per string, and items per array. */
 const bodyLimits = { characters: 16 * 1024, text: 300, items: 20 };
 
@@ -29,7 +29,7 @@ export class ContentBudget {
   /** Returns the JSON of a MessageContent. Its body is a placeholder text if there is nothing to show. */
   capture(record: MessageRecord, readContent: ReadContent | undefined): string {
     if (readContent === undefined) return neverCapturedPlaceholder;
-    if (this.#remainingBytes <= reserves[rankOf(record)]) return skipped;
+    if (this.#remainingBytes <= reservedBytes[rankOf(record)]) return skipped;
     const text = textOf(readContent);
     if (text !== neverCapturedPlaceholder)
       this.#remainingBytes -= Math.max(costRange.bytesMin, text.length, Math.min(costRange.bytesMax, record.bytes));

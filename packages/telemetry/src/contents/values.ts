@@ -2,10 +2,10 @@ export type Fields = Readonly<Record<string, unknown>>;
 
 const decodedBytesMax = 256 * 1024;
 
-export type Parse = (bytes: Uint8Array) => unknown;
+export type BodyParser = (bytes: Uint8Array) => unknown;
 
 const decoder = new TextDecoder();
-const parseJson: Parse = (bytes) => JSON.parse(decoder.decode(bytes));
+const parseJson: BodyParser = (bytes) => JSON.parse(decoder.decode(bytes));
 
 /**
  * Parses a message body for display and passes it through `redact`, which removes secrets. Returns a

@@ -50,7 +50,7 @@ const harmlessAnnotations =
 const harmlessReasons =
   /^(Scheduled|FailedScheduling|Unschedulable|ScalingReplicaSet|Successful(Create|Delete)|Kubelet\w+)$/;
 /** The settings of a ConfigMap that are shown: one short line of short words. */
-const plainSetting = /^(?!.*[\w-]{16})[\w .,:/!-]{0,40}$/;
+const plainSettingPattern = /^(?!.*[\w-]{16})[\w .,:/!-]{0,40}$/;
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -100,7 +100,7 @@ function isHarmless(value: unknown, path: FieldPath, parent: Fields): boolean {
     case 'variable':
       return false;
     case 'setting':
-      return plainSetting.test(text) && !mentionsCredential(`${name} ${text}`);
+      return plainSettingPattern.test(text) && !mentionsCredential(`${name} ${text}`);
     case 'message':
       return harmlessReasons.test(String(parent.reason));
     case 'structure':

@@ -7,14 +7,14 @@ import { redactOutput } from './program-output.js';
  * Reasons of waiting containers and of Events whose message may contain a program's output or an expanded
  * environment variable.
  */
-const quotingReasons = /^(Unhealthy|ProbeWarning|RunContainerError|StartError|\w*Hook(Error)?)$/;
+const programOutputReasons = /^(Unhealthy|ProbeWarning|RunContainerError|StartError|\w*Hook(Error)?)$/;
 /**
  * With these reasons, the message may contain the container runtime's output, unless it matches
- * `referenceErrors`.
+ * `podSpecErrors`.
  */
 const creationReasons = /^(Failed|CreateContainer(Config)?Error)$/;
 /** The kubelet's messages about a problem in the pod spec, such as a missing Secret or image. */
-const referenceErrors =
+const podSpecErrors =
   /^(Error: )?((configmap|secret) "[^"]*" not found|couldn't find key |couldn't parse env file|environment variable key |missing value for |container('s| has) runAs|failed to mount image volume|Failed to pull image|\w*Image\w*$)/;
 
 /** Returns a copy of a Pod, or of an Event about that pod, with redacted messages. */
@@ -40,8 +40,8 @@ function redactNested(value: unknown, parentField: string, source: OutputSource)
 }
 
 function redactMessage(message: string, reason: unknown, source: OutputSource): string {
-  const quotesProgram =
-    quotingReasons.test(String(reason)) ||
-    (creationReasons.test(String(reason)) && !referenceErrors.test(message));
-  return quotesProgram ? redactOutput(message, source) : redactText(message);
+  const mayContainOutput =
+    programOutputReasons.test(String(reason)) ||
+    (creationReasons.test(String(reason)) && !podSpecErrors.test(message));
+  return mayContainOutput ? redactOutput(message, source) : redactText(message);
 }

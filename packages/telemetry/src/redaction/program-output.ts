@@ -68,12 +68,12 @@ function createCredentialFinder(credentials: readonly string[] | undefined): (te
 
 function keepSystemPhrases(output: string, pod: unknown): string {
   // A program name that is written in the pod spec does not come from a Secret.
-  const programs = podContainers(pod).map((container) => `exec: "${listAt(container, 'command')[0]}"`);
+  const execPhrases = podContainers(pod).map((container) => `exec: "${listAt(container, 'command')[0]}"`);
   const parts = output.split(systemPhrases).map((part, index) => {
     // split() puts the captured system phrases at the odd indexes.
     if (index % 2 === 1) return part;
     if (/^[\s:.]*$/.test(part)) return '';
-    return redactFreeText(programs.find((program) => part.includes(program)) ?? hiddenValue);
+    return redactFreeText(execPhrases.find((execPhrase) => part.includes(execPhrase)) ?? hiddenValue);
   });
   return parts.filter((part) => part !== '').join(': ');
 }

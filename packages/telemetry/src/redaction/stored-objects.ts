@@ -15,7 +15,7 @@ const harmlessAnnotations = [
 /** Deeper fields are hidden without being inspected, which bounds the recursion. */
 const depthMax = 100;
 /** A `name` in JSON within a string, such as last-applied-configuration. */
-const quotedName = /"name": ?"([\w.-]{1,200})"/g;
+const embeddedNamePattern = /"name": ?"([\w.-]{1,200})"/g;
 /** Matches the JSON of every object that can need redaction. Most objects do not, and are not parsed. */
 const redactionHintPattern = new RegExp(
   [
@@ -48,10 +48,10 @@ export function withoutCredentials(
 
 /** Returns a value of a ConfigMap or a variable as the history stores it. */
 export function redactSetting(name: string, value: string): string {
-  const quotesVariable =
+  const embedsCredentialVariable =
     value.includes('"value"') &&
-    [...value.matchAll(quotedName)].some(([, quoted = '']) => isCredentialName(quoted));
-  return isCredentialName(name) || quotesVariable ? hiddenValue : redactFreeText(value);
+    [...value.matchAll(embeddedNamePattern)].some(([, variableName = '']) => isCredentialName(variableName));
+  return isCredentialName(name) || embedsCredentialVariable ? hiddenValue : redactFreeText(value);
 }
 
 /**
@@ -81,10 +81,10 @@ function redactValue(value: unknown, path: FieldPath, label: string): unknown {
 }
 
 function flagBefore(items: readonly unknown[], index: number): string {
-  const previous = items[index - 1];
+  const previousItem = items[index - 1];
   const item = items[index];
   const isValue = typeof item === 'string' && !/^(-|\$\()/.test(item);
-  return isValue && typeof previous === 'string' && /^--[\w.-]+$/.test(previous) ? previous : '';
+  return isValue && typeof previousItem === 'string' && /^--[\w.-]+$/.test(previousItem) ? previousItem : '';
 }
 
 type Values = Readonly<Record<string, unknown>>;

@@ -17,7 +17,7 @@ const stepsPerCharacterMax = 512;
 const fillerPattern = /[\\'"`^]|\p{Cc}\[[\d;]{0,20}m|[\r\n][ \t]{0,80}|(?<=(\W))\1/uy;
 const alphanumeric = /[a-z\d]/i;
 
-interface Reading {
+interface Decoding {
   readonly bytes: string;
   readonly end: number;
 }
@@ -50,33 +50,33 @@ class Search {
     const escapes = findEscapes(text);
     const startsByEnd = new Map<number, number>();
     // For each later position: the partial matches that reach it, and where each of them started.
-    const pending = new Map<number, Map<string, number>>();
+    const pendingMatches = new Map<number, Map<string, number>>();
     for (let position = 0; position < text.length && this.stepsLeft >= 0; position += 1) {
-      if (!pending.has(position) && !escapes.has(position) && !this.#index.startPattern.test(text.charAt(position))) continue;
-      const incomingMatches = [...(pending.get(position) ?? [])];
-      pending.delete(position);
-      for (const { bytes, end } of this.#readingsAt(text, position, escapes.get(position))) {
-        let partials = incomingMatches;
+      if (!pendingMatches.has(position) && !escapes.has(position) && !this.#index.startPattern.test(text.charAt(position))) continue;
+      const incomingMatches = [...(pendingMatches.get(position) ?? [])];
+      pendingMatches.delete(position);
+      for (const { bytes, end } of this.#decodingsAt(text, position, escapes.get(position))) {
+        let partialMatches = incomingMatches;
         for (const byte of bytes) {
-          partials = this.#extendMatches([...partials, ['', position]], byte);
-          for (const [matchedBytes, start] of partials) {
+          partialMatches = this.#extendMatches([...partialMatches, ['', position]], byte);
+          for (const [matchedBytes, start] of partialMatches) {
             if (matchedBytes.length >= lengthMin && this.#isMatch(matchedBytes, text, { start, end }))
               keepEarliest(startsByEnd, end, start);
           }
         }
-        for (const [matchedBytes, start] of partials) {
+        for (const [matchedBytes, start] of partialMatches) {
           if (matchedBytes.length < pieceLength)
-            pending.set(end, keepEarliest(pending.get(end) ?? new Map(), matchedBytes, start));
+            pendingMatches.set(end, keepEarliest(pendingMatches.get(end) ?? new Map(), matchedBytes, start));
         }
       }
     }
     return Array.from(startsByEnd, ([end, start]) => ({ start, end }));
   }
 
-  #extendMatches(partials: readonly [string, number][], byte: string): [string, number][] {
-    this.stepsLeft -= partials.length;
+  #extendMatches(partialMatches: readonly [string, number][], byte: string): [string, number][] {
+    this.stepsLeft -= partialMatches.length;
     if (this.stepsLeft < 0) return [];
-    return partials
+    return partialMatches
       .map(([matchedBytes, start]): [string, number] => [matchedBytes + byte, start])
       .filter(([matchedBytes]) => this.#index.contains(matchedBytes));
   }
@@ -95,15 +95,15 @@ class Search {
     );
   }
 
-  #readingsAt(text: string, position: number, escapeSequence: Escape | undefined): Reading[] {
+  #decodingsAt(text: string, position: number, escapeSequence: Escape | undefined): Decoding[] {
     const literal = String.fromCodePoint(text.codePointAt(position) ?? 0);
     if (alphanumeric.test(literal)) return [{ bytes: literal, end: position + 1 }];
-    const readings = [
+    const decodings = [
       { character: literal, end: position + literal.length },
       ...(escapeSequence ? [escapeSequence] : []),
     ].flatMap(({ character, end }) => this.#possibleBytesOf(character).map((bytes) => ({ bytes, end })));
     fillerPattern.lastIndex = position;
-    return fillerPattern.test(text) ? [...readings, { bytes: '', end: fillerPattern.lastIndex }] : readings;
+    return fillerPattern.test(text) ? [...decodings, { bytes: '', end: fillerPattern.lastIndex }] : decodings;
   }
 
   #possibleBytesOf(character: string): readonly string[] {

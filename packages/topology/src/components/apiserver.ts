@@ -77,5 +77,5 @@ export const apiserver = defineComponent({
     needsPublicCas: true,
   },
   container: { address: 30 },
-  page: { zone: 'api', task: 'serves the API', colour: 'cyan' },
+  appearance: { zone: 'api', task: 'serves the API', colour: 'cyan' },
 });

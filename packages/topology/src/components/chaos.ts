@@ -21,5 +21,5 @@ export const chaos = defineComponent({
     'data-dir': site.dataDirectory,
   }),
   container: { address: 60, firstMachine: 3, hasDataVolume: true },
-  page: { zone: 'others', task: 'injects faults' },
+  appearance: { zone: 'others', task: 'injects faults' },
 });

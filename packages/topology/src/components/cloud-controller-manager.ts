@@ -36,5 +36,5 @@ export const cloudControllerManager = defineComponent({
   // The component shares a node's network to reach pods and load balancers. It needs the capabilities to
   // clone and delete disks, whose files may belong to any user.
   container: { address: 'machine', capabilities: ['CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID'] },
-  page: { zone: 'controllers', task: 'serves Ingresses', colour: 'magenta' },
+  appearance: { zone: 'controllers', task: 'serves Ingresses', colour: 'magenta' },
 });

@@ -28,5 +28,5 @@ export const controllerManager = defineComponent({
   }),
   process: { semiSpaceMiB: 4, heapGrowthPercent: 50 },
   container: { address: 40, firstMachine: 2 },
-  page: { zone: 'controllers', task: 'runs controllers', colour: 'magenta' },
+  appearance: { zone: 'controllers', task: 'runs controllers', colour: 'magenta' },
 });

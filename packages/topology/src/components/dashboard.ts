@@ -27,5 +27,5 @@ export const dashboard = defineComponent({
     components: memberList(site.otherInstances()),
   }),
   container: { address: 70 },
-  page: { zone: 'others', task: 'serves the dashboard' },
+  appearance: { zone: 'others', task: 'serves the dashboard' },
 });

@@ -25,5 +25,5 @@ export const dns = defineComponent({
   }),
   process: { semiSpaceMiB: 1 },
   container: { address: 80 },
-  page: { zone: 'others', task: 'resolves names for pods' },
+  appearance: { zone: 'others', task: 'resolves names for pods' },
 });

@@ -28,5 +28,5 @@ export const endpoint = defineComponent({
   },
   process: { semiSpaceMiB: 1 },
   container: { address: 10 },
-  page: { zone: 'clients', task: 'one address for the API' },
+  appearance: { zone: 'clients', task: 'one address for the API' },
 });

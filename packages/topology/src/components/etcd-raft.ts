@@ -37,5 +37,5 @@ export const etcdRaft = defineComponent({
     allocator: { MALLOC_TOP_PAD_: '16384' },
   },
   container: { address: 20, hasDataVolume: true },
-  page: { zone: 'store', colour: 'yellow' },
+  appearance: { zone: 'store', colour: 'yellow' },
 });

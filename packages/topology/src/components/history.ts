@@ -38,5 +38,5 @@ export const history = defineComponent({
       'OTEL_LOGS_EXPORTER',
     ],
   },
-  page: { zone: 'others', task: 'records incidents and logs' },
+  appearance: { zone: 'others', task: 'records incidents and logs' },
 });

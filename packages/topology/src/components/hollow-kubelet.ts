@@ -21,5 +21,5 @@ export const hollowKubelet = defineComponent({
     taint: site.topology.nodes > 0 ? true : undefined,
   }),
   container: { address: 90 },
-  page: { zone: 'machine', task: 'simulates nodes' },
+  appearance: { zone: 'machine', task: 'simulates nodes' },
 });

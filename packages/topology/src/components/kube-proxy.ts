@@ -18,7 +18,7 @@ export const kubeProxy = defineComponent({
     'node-name': `node-${index}`,
     'node-ip': network.nodeIp(index),
     network: network.mode,
-    'meeting-address': settings.proxyMeeting,
+    'meeting-address': settings.proxyCoordinationAddress,
     'proxy-mode': settings.proxyMode,
     strict: settings.strict,
     'endpoint-delay': settings.endpointDelay,
@@ -28,5 +28,5 @@ export const kubeProxy = defineComponent({
   // their objects, which costs 25% more CPU time.
   process: { semiSpaceMiB: 4 },
   container: { address: 'machine', capabilities: ['NET_ADMIN', 'NET_BIND_SERVICE'] },
-  page: { zone: 'machine', task: 'routes Services', colour: 'blue' },
+  appearance: { zone: 'machine', task: 'routes Services', colour: 'blue' },
 });

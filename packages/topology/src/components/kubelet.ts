@@ -82,5 +82,5 @@ export const kubelet = defineComponent({
       'NET_BIND_SERVICE',
     ],
   },
-  page: { zone: 'machine', task: 'runs pods', colour: 'blue' },
+  appearance: { zone: 'machine', task: 'runs pods', colour: 'blue' },
 });

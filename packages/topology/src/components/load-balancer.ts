@@ -16,10 +16,10 @@ export const loadBalancer = defineComponent({
   calledKinds: ['apiserver'],
   identity: { user: () => 'kubelab:load-balancer' },
   ports: { wire: { offset: 58, container: 6500 } },
-  flags: ({ topology, peers, published }) => ({
+  flags: ({ topology, peers, publishedAddress }) => ({
     apiserver: addressList(peers('apiserver')),
     'node-ports': publishedNodePorts(topology)
-      .map((range) => `${rangeText(range)}=${published(range.first)}`)
+      .map((range) => `${rangeText(range)}=${publishedAddress(range.first)}`)
       .join(','),
     nodes: peers('kubelet')
       .map(({ name }) => name)
@@ -28,6 +28,6 @@ export const loadBalancer = defineComponent({
     'kube-proxy-port': String(kubeProxy.ports.wire.container),
   }),
   process: { semiSpaceMiB: 2 },
-  container: { address: 15, publishes: publishedNodePorts },
-  page: { zone: 'clients', task: 'forwards to NodePorts' },
+  container: { address: 15, publishedPorts: publishedNodePorts },
+  appearance: { zone: 'clients', task: 'forwards to NodePorts' },
 });

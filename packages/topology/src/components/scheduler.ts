@@ -24,5 +24,5 @@ export const scheduler = defineComponent({
   }),
   process: { semiSpaceMiB: 4, heapGrowthPercent: 50 },
   container: { address: 50, firstMachine: 3 },
-  page: { zone: 'schedulers', task: 'chooses nodes', colour: 'green' },
+  appearance: { zone: 'schedulers', task: 'chooses nodes', colour: 'green' },
 });

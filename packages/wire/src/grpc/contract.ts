@@ -57,18 +57,18 @@ export type ServiceDefinition = Readonly<
   Record<string, { readonly path: string; readonly request: Codec; readonly response: Codec }>
 >;
 type Sent<C extends Codec> = Parameters<C['encode']>[0];
-type Received<C extends Codec> = ReturnType<C['decode']>;
+type DecodeOutput<C extends Codec> = ReturnType<C['decode']>;
 
 /** The typed client for a service definition. Each method rejects with GrpcError. */
 export type GrpcClient<C extends ServiceDefinition> = {
-  readonly [Name in keyof C]: (request: Sent<C[Name]['request']>) => Promise<Received<C[Name]['response']>>;
+  readonly [Name in keyof C]: (request: Sent<C[Name]['request']>) => Promise<DecodeOutput<C[Name]['response']>>;
 };
 
 type MaybePromise<T> = T | Promise<T>;
 /** An absent method is answered with `unimplemented`, and an error other than GrpcError with `unknown`. */
 export type GrpcHandlers<C extends ServiceDefinition> = {
   readonly [Name in keyof C]?: (
-    request: Received<C[Name]['request']>,
+    request: DecodeOutput<C[Name]['request']>,
   ) => MaybePromise<Sent<C[Name]['response']>>;
 };
 
@@ -84,7 +84,7 @@ export function frameMessage(encoded: Uint8Array): Buffer {
 }
 
 /** Throws `invalidArgument` if one of these fields of a request is absent or empty. */
-export function required(fields: Readonly<Record<string, unknown>>): void {
+export function requireFields(fields: Readonly<Record<string, unknown>>): void {
   for (const [name, value] of Object.entries(fields))
     if (value === undefined || value === '' || (Array.isArray(value) && value.length === 0))
       throw new GrpcError(grpcCode.invalidArgument, `${name} is required`);

@@ -6,7 +6,7 @@ export {
   type GrpcHandlers,
   grpcCode,
   grpcErrorText,
-  required,
+  requireFields,
 } from './contract.js';
 export { createGrpcClient, type Exchange, createDispatcher } from './methods.js';
 export { serveGrpc } from './server.adapter.js';

@@ -24,11 +24,11 @@ export async function serveGrpc(path: string, exchange: Exchange): Promise<{ clo
     });
     stream.on('end', () => {
       const tooLarge = `the request has more than ${messageBytesMax} bytes`;
-      if (size > messageBytesMax) refuse(stream, new GrpcError(grpcCode.resourceExhausted, tooLarge));
+      if (size > messageBytesMax) respondWithError(stream, new GrpcError(grpcCode.resourceExhausted, tooLarge));
       else
         exchange(method, Buffer.concat(parts).subarray(frameHeaderBytes)).then(
           (response) => respond(stream, response),
-          (error) => refuse(stream, error),
+          (error) => respondWithError(stream, error),
         );
     });
   });
@@ -59,7 +59,7 @@ function respond(stream: ServerHttp2Stream, response: Uint8Array): void {
   stream.end(frameMessage(response));
 }
 
-function refuse(stream: ServerHttp2Stream, { code, message }: GrpcError): void {
+function respondWithError(stream: ServerHttp2Stream, { code, message }: GrpcError): void {
   if (stream.closed || stream.destroyed) return;
   const status = { 'grpc-status': code, 'grpc-message': encodeURIComponent(message) };
   stream.respond({ ...responseHeaders, ...status }, { endStream: true });

@@ -198,10 +198,10 @@ const hexKind: ValueCodec<string> = {
   },
 };
 
-/** `refuse` throws the error for an unknown number. */
+/** `onUnknown` throws the error for an unknown number. */
 function choiceKind<const Names extends readonly string[]>(
   names: Names,
-  refuse?: () => never,
+  onUnknown?: () => never,
 ): ValueCodec<Names[number]> {
   const zero: Names[number] | undefined = names[0];
   return {
@@ -211,7 +211,7 @@ function choiceKind<const Names extends readonly string[]>(
     read: (reader) => {
       const index = reader.int();
       const name: Names[number] | undefined = names[index];
-      if (name === undefined) refuse?.();
+      if (name === undefined) onUnknown?.();
       if (name === undefined) throw new ProtobufError(`no such choice: ${index} of ${names.join(', ')}`);
       return name;
     },
@@ -238,9 +238,9 @@ function messageKind<Out, In>(type: () => MessageType<Out, In>): ValueCodec<Out,
   };
 }
 
-function repeated<Out, In>(id: number, kind: ValueCodec<Out, In>): Field<Out[], readonly In[], false> {
+function repeatedField<Out, In>(id: number, kind: ValueCodec<Out, In>): Field<Out[], readonly In[], false> {
   const { wire } = kind;
-  const packed = wire === varint;
+  const isPacked = wire === varint;
   return {
     id,
     optional: false,
@@ -248,7 +248,7 @@ function repeated<Out, In>(id: number, kind: ValueCodec<Out, In>): Field<Out[], 
     initial: () => [],
     // Decoders must accept numbers packed or one by one, whatever the schema says.
     read: (reader, actualWireType, before = []) => {
-      if (!(packed && actualWireType === lengthDelimited)) {
+      if (!(isPacked && actualWireType === lengthDelimited)) {
         requireWireType(id, actualWireType, wire);
         before.push(kind.read(reader));
       } else for (const submessage = reader.subReader(); !submessage.done; ) before.push(kind.read(submessage));
@@ -259,9 +259,9 @@ function repeated<Out, In>(id: number, kind: ValueCodec<Out, In>): Field<Out[], 
       const startSize = writer.size;
       for (const value of values.toReversed()) {
         kind.write(writer, value);
-        if (!packed) writer.tag(id, wire);
+        if (!isPacked) writer.tag(id, wire);
       }
-      if (!packed) return;
+      if (!isPacked) return;
       writer.varint(writer.size - startSize);
       writer.tag(id, lengthDelimited);
     },
@@ -286,29 +286,29 @@ export const hex = (id: number) => plainField(id, hexKind);
 export const choice = <const Names extends readonly string[]>(
   id: number,
   names: Names,
-  refuse?: () => never,
-) => plainField(id, choiceKind(names, refuse));
+  onUnknown?: () => never,
+) => plainField(id, choiceKind(names, onUnknown));
 export function packedReader<Out, In>(id: number, type: () => MessageType<Out, In>): Field<Out, In, true> {
   return { ...single(id, messageKind(type)), optional: true };
 }
 export const messageList = <Out, In>(id: number, type: () => MessageType<Out, In>) =>
-  repeated(id, messageKind(type));
-export const bytesList = (id: number) => repeated(id, bytesKind);
-export const textList = (id: number) => repeated(id, textKind);
-export const intList = (id: number) => repeated(id, intKind);
+  repeatedField(id, messageKind(type));
+export const bytesList = (id: number) => repeatedField(id, bytesKind);
+export const textList = (id: number) => repeatedField(id, textKind);
+export const intList = (id: number) => repeatedField(id, intKind);
 /** A `map<string, string>`, which has the format of a list of pairs. */
 export function textMap(id: number): Field<Record<string, string>, Readonly<Record<string, string>>, false> {
   const pair = message({ key: text(1), value: text(2) });
-  const pairs = messageList(id, () => pair);
+  const pairsField = messageList(id, () => pair);
   return {
-    ...pairs,
+    ...pairsField,
     initial: () => ({}),
     read: (reader, wire, before) => ({
       ...before,
-      ...Object.fromEntries(pairs.read(reader, wire, undefined).map(({ key, value }) => [key, value])),
+      ...Object.fromEntries(pairsField.read(reader, wire, undefined).map(({ key, value }) => [key, value])),
     }),
     write: (writer, map) =>
-      pairs.write(
+      pairsField.write(
         writer,
         Object.entries(map).map(([key, value]) => ({ key, value })),
       ),
@@ -316,7 +316,7 @@ export function textMap(id: number): Field<Record<string, string>, Readonly<Reco
 }
 /** A repeated enum. Numbers without a name are ignored, like in etcd. */
 export function enumList<const Names extends readonly string[]>(id: number, names: Names) {
-  const numberField = repeated(id, intKind);
+  const numberField = repeatedField(id, intKind);
   const toNames = (list: readonly number[]) =>
     list.flatMap((index): Names[number][] => {
       const name: Names[number] | undefined = names[index];

@@ -37,7 +37,7 @@ export class ProtobufWriter {
   }
 
   /** Like bytes(), for a part of `source`. */
-  range(source: Uint8Array, start: number, end: number): void {
+  writeRange(source: Uint8Array, start: number, end: number): void {
     let offset = this.#reserve(end - start);
     const buffer = this.#buffer;
     if (end - start > shortTextMax) buffer.set(source.subarray(start, end), offset);
@@ -82,7 +82,7 @@ export class ProtobufWriter {
   }
 
   /** Writes the length and tag of a length-delimited field whose value is the last `size` bytes. */
-  prefix(field: number, size: number): void {
+  writePrefix(field: number, size: number): void {
     this.varint(size);
     this.tag(field, wireTypes.lengthDelimited);
   }

@@ -36,10 +36,10 @@ export class SpdyError extends Error {
 
 /** Splits a stream of bytes into frames. Keeps at most one incomplete frame and the last piece in memory. */
 export class FrameReader {
-  #pending: Uint8Array = new Uint8Array(0);
+  #unparsedBytes: Uint8Array = new Uint8Array(0);
 
   push(chunk: Uint8Array): Frame[] {
-    let data = this.#pending.length === 0 ? chunk : concatBytes([this.#pending, chunk]);
+    let data = this.#unparsedBytes.length === 0 ? chunk : concatBytes([this.#unparsedBytes, chunk]);
     const frames: Frame[] = [];
     while (data.length >= 8) {
       const view = viewOf(data);
@@ -49,7 +49,7 @@ export class FrameReader {
       frames.push(parseFrame(view, data.subarray(8, 8 + length)));
       data = data.subarray(8 + length);
     }
-    this.#pending = data;
+    this.#unparsedBytes = data;
     return frames;
   }
 }

@@ -15,7 +15,7 @@ const containerMarkers = ['/.dockerenv', '/run/.containerenv'];
  * The DNS timeout. It is shorter than all connect timeouts, so callers can tell a missing container from an
  * unresponsive one.
  */
-const responseMs = 700;
+const queryTimeoutMs = 700;
 /**
  * The shorter timeout for a name whose last query got no response. Clients move on to their next address
  * after this time.
@@ -81,8 +81,8 @@ function resolveWithTimeout(name: string): Promise<string[]> {
       if (unresponsiveNames.size < unresponsiveNamesMax) unresponsiveNames.add(name);
       setImmediate(() => reject(lookupError(name, 'EAI_AGAIN')));
     };
-    const timer = setTimeout(onTimeout, unresponsiveNames.has(name) ? unresponsiveNameMs : responseMs);
-    query(name)
+    const timer = setTimeout(onTimeout, unresponsiveNames.has(name) ? unresponsiveNameMs : queryTimeoutMs);
+    queryDns(name)
       .then((addresses) => {
         unresponsiveNames.delete(name);
         resolve(addresses);
@@ -92,13 +92,13 @@ function resolveWithTimeout(name: string): Promise<string[]> {
 }
 
 /** Tries the name, then the search domains. Returns no address if the name exists without an IPv4 address. */
-async function query(name: string): Promise<string[]> {
+async function queryDns(name: string): Promise<string[]> {
   // A shared resolver would cache Docker's responses for ten minutes, and containers can change address.
-  const resolver = new dns.promises.Resolver({ timeout: 3 * responseMs, tries: 1 });
+  const resolver = new dns.promises.Resolver({ timeout: 3 * queryTimeoutMs, tries: 1 });
   const searchLine = wordsOf('/etc/resolv.conf').findLast(([key]) => key === 'search' || key === 'domain') ?? [];
-  const qualified = searchLine.slice(1).flatMap((domain) => (domain === '.' ? [] : `${name}.${domain}`));
+  const qualifiedNames = searchLine.slice(1).flatMap((domain) => (domain === '.' ? [] : `${name}.${domain}`));
   const errorCodes: string[] = [];
-  for (const candidate of [name, ...qualified]) {
+  for (const candidate of [name, ...qualifiedNames]) {
     try {
       return await resolver.resolve4(candidate);
     } catch (error) {

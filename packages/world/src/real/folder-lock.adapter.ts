@@ -111,12 +111,12 @@ async function acquireLock({ directory, folder, tempName, deadlineAtMs }: Acquir
       if (codeOf(error) === 'EEXIST') continue;
       throw error;
     }
-    const present = await listLockNumbers(directory);
-    if (Math.max(...present) > highestNumber + 1) {
+    const existingNumbers = await listLockNumbers(directory);
+    if (Math.max(...existingNumbers) > highestNumber + 1) {
       await rm(`${directory}/${name}`, { force: true });
       continue;
     }
-    for (const oldNumber of present) if (oldNumber <= highestNumber) await rm(`${directory}/lock.${oldNumber}`, { force: true });
+    for (const oldNumber of existingNumbers) if (oldNumber <= highestNumber) await rm(`${directory}/lock.${oldNumber}`, { force: true });
     return name;
   }
 }
@@ -163,11 +163,11 @@ function queryHolder(path: string): Promise<string | undefined> {
  * which stays.
  */
 async function release(server: Server, path: string, inode: number): Promise<void> {
-  const plain = `${path}-free`;
+  const placeholderPath = `${path}-free`;
   try {
     if ((await lstat(path)).ino === inode) {
-      await writeFile(plain, '', { mode: 0o600 });
-      await rename(plain, path);
+      await writeFile(placeholderPath, '', { mode: 0o600 });
+      await rename(placeholderPath, path);
     }
   } catch (error) {
     // If the folder is gone or full, the socket stays, but nothing listens on it.

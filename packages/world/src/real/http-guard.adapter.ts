@@ -112,6 +112,6 @@ function bytesWritten(socket: Duplex): unknown {
  * Parses the URL of a request. The path stays as sent: `//name/x` is a path here, while URL resolution would
  * take `name` for a host. Throws a TypeError if it is not a URL.
  */
-export function requestUrl({ url = '/' }: Pick<IncomingMessage, 'url'>): URL {
+export function parseRequestUrl({ url = '/' }: Pick<IncomingMessage, 'url'>): URL {
   return url.startsWith('/') ? new URL(`http://server${url}`) : new URL(url);
 }

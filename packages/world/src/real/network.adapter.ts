@@ -241,7 +241,7 @@ async function listen(options: ListenOptions): Promise<Listener> {
         response.writeHead(status, { 'content-type': contentType });
         response.end(text);
       };
-      return pageOf(options, request).then(
+      return serveHttpGet(options, request).then(
         (page) => respond(page ?? { status: 426, contentType: 'text/plain', text: wrongPortText }),
         (error: unknown) => respond({ status: 500, contentType: 'text/plain', text: `${String(error)}\n` }),
       );
@@ -276,10 +276,10 @@ async function listen(options: ListenOptions): Promise<Listener> {
 
 const wrongPortText = `this port speaks WebSocket (${subprotocol}) to kubelab's components; kubectl's port is another\n`;
 
-async function pageOf(options: ListenOptions, request: IncomingMessage): Promise<Page | undefined> {
+async function serveHttpGet(options: ListenOptions, request: IncomingMessage): Promise<Page | undefined> {
   if (request.method !== 'GET') return undefined;
   const [path = ''] = (request.url ?? '').split('?', 1);
-  return options.page?.(path, subjectOf(asTls(request.socket).getPeerX509Certificate()));
+  return options.serveHttpGet?.(path, subjectOf(asTls(request.socket).getPeerX509Certificate()));
 }
 
 function isAddressInfo(value: AddressInfo | string | null): value is AddressInfo {
@@ -331,24 +331,24 @@ function openSocket(options: ConnectOptions): Promise<Socket> {
   });
 }
 
-function upgrade(options: ConnectOptions, plain: Socket): Promise<Connection> {
+function upgrade(options: ConnectOptions, tcpSocket: Socket): Promise<Connection> {
   const { host, port } = options.address;
   return new Promise((resolve, reject) => {
     if (options.signal?.aborted) {
-      plain.destroy();
+      tcpSocket.destroy();
       return reject(abortedError(options));
     }
     const authority = `${host.includes(':') ? `[${host}]` : host}:${port}`;
     const sessionCache = sessionsOf(options.tls);
     const cachedSession = sessionCache.get(authority);
-    const resumable = cachedSession !== undefined && Date.now() < cachedSession.expiresAtMs ? cachedSession : undefined;
+    const resumableSession = cachedSession !== undefined && Date.now() < cachedSession.expiresAtMs ? cachedSession : undefined;
     let session: Buffer | undefined;
     const settings: ClientOptions = {
       createConnection: () => {
         const secure = connectTls({
-          socket: plain,
+          socket: tcpSocket,
           secureContext: credentialsOf(options.tls).context,
-          session: resumable?.session,
+          session: resumableSession?.session,
           host,
           servername: isIP(host) === 0 ? host : '',
         });
@@ -382,7 +382,7 @@ function upgrade(options: ConnectOptions, plain: Socket): Promise<Connection> {
     ws.once('error', (error) => {
       settled();
       // Closes the TCP socket explicitly: if the credentials were unreadable, no TLS socket owns it.
-      plain.destroy();
+      tcpSocket.destroy();
       sessionCache.delete(authority);
       const timeout = /timed out/i.test(error.message);
       const failure = toNetworkError(error, `cannot connect to ${host}:${port}`);
@@ -394,7 +394,7 @@ function upgrade(options: ConnectOptions, plain: Socket): Promise<Connection> {
         return reject(new NetworkError('unreachable', `${host}:${port} did not upgrade`));
       const secure = asTls(socket);
       const server =
-        resumable !== undefined && secure.isSessionReused() ? resumable : serverOf(secure, options.tls);
+        resumableSession !== undefined && secure.isSessionReused() ? resumableSession : serverOf(secure, options.tls);
       if (session !== undefined) sessionCache.set(authority, { ...server, session });
       return resolve(new RealConnection(ws, secure, server.identity));
     });

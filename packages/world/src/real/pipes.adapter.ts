@@ -43,7 +43,7 @@ export async function openAnonymousPipes(shellPath: string): Promise<ChildPipes>
   let output = '';
   let errorOutput = '';
   const reportedPaths = () => output.split('\n').slice(0, -1);
-  const responded = new Promise<void>((resolve) => {
+  const shellResponse = new Promise<void>((resolve) => {
     shell.stdout.on('data', (chunk: Buffer) => {
       output += chunk.toString();
       if (reportedPaths().length === 3) resolve();
@@ -54,7 +54,7 @@ export async function openAnonymousPipes(shellPath: string): Promise<ChildPipes>
       resolve();
     });
   });
-  await Promise.race([responded, exited]);
+  await Promise.race([shellResponse, exited]);
   try {
     if (reportedPaths().length < 3)
       throw new Error(`${shellPath} cannot create pipes: ${errorOutput.trim() || 'it ended'}`);
@@ -99,13 +99,13 @@ function openPipeEnds([stdinPath = '', stdoutPath = '', stderrPath = '']: readon
       openTracked(stdoutPath, O_WRONLY),
       openTracked(stderrPath, O_WRONLY),
     ];
-    const reader = (path: string) =>
+    const openReader = (path: string) =>
       new Socket({ fd: openTracked(path, O_RDONLY | O_NONBLOCK), readable: true, writable: false });
     return {
       descriptors,
       stdin: new Socket({ fd: openTracked(stdinPath, O_WRONLY | O_NONBLOCK), readable: false, writable: true }),
-      stdout: reader(stdoutPath),
-      stderr: reader(stderrPath),
+      stdout: openReader(stdoutPath),
+      stderr: openReader(stderrPath),
       closeDescriptors: () => {
         for (const descriptor of descriptors) closeSync(descriptor);
       },

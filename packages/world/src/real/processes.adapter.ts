@@ -136,7 +136,7 @@ async function isFromCurrentBoot({ startToken }: ProcessReference): Promise<bool
   return process.platform !== 'linux' || startToken.startsWith(`${await readBootId()}/`);
 }
 
-async function psStat(pid: number): Promise<{ state: string; startToken: string } | undefined> {
+async function readPsStat(pid: number): Promise<{ state: string; startToken: string } | undefined> {
   const { exitCode, stdout } = await runToCompletion({
     command: 'ps',
     args: ['-o', 'stat=,lstart=', '-p', String(pid)],
@@ -149,7 +149,7 @@ async function psStat(pid: number): Promise<{ state: string; startToken: string 
   return exitCode === 0 && state !== '' ? { state: state.charAt(0), startToken: startTimeParts.join(' ') } : undefined;
 }
 
-const statOf = process.platform === 'linux' ? readProcStat : psStat;
+const statOf = process.platform === 'linux' ? readProcStat : readPsStat;
 
 async function isAlive(reference: ProcessReference): Promise<boolean> {
   const stat = await statOf(reference.pid);
@@ -163,7 +163,7 @@ export const realProcesses: Processes = {
   spawn: spawnChild,
   run: runToCompletion,
   spawnInteractive: startInteractive,
-  reference: async (pid) => {
+  referenceOf: async (pid) => {
     const stat = await statOf(pid);
     return stat === undefined ? undefined : { pid, startToken: stat.startToken };
   },

@@ -6,18 +6,18 @@ import type { Random } from '../world.js';
  * A call of the system's generator takes some microseconds, and every request needs a trace id. So random
  * bytes are drawn in advance, as crypto.randomUUID() does. Each byte is returned once and then erased.
  */
-const pool = new Uint8Array(4_096);
+const bytePool = new Uint8Array(4_096);
 const pooledLengthMax = 64;
-let usedBytes = pool.length;
+let usedBytes = bytePool.length;
 
 function takeRandomBytes(length: number): Uint8Array {
   if (length > pooledLengthMax) return new Uint8Array(randomBytes(length));
-  if (usedBytes + length > pool.length) {
-    randomFillSync(pool);
+  if (usedBytes + length > bytePool.length) {
+    randomFillSync(bytePool);
     usedBytes = 0;
   }
-  const result = pool.slice(usedBytes, usedBytes + length);
-  pool.fill(0, usedBytes, usedBytes + length);
+  const result = bytePool.slice(usedBytes, usedBytes + length);
+  bytePool.fill(0, usedBytes, usedBytes + length);
   usedBytes += length;
   return result;
 }

@@ -69,7 +69,7 @@ export class SimulatedDisk {
    * end, do not count. `selector` in [0, 1) chooses the file and the position. Returns the place, or
    * undefined if there is no suitable file.
    */
-  rot(folder: string, selector: number): { readonly path: string; readonly position: number } | undefined {
+  flipBit(folder: string, selector: number): { readonly path: string; readonly position: number } | undefined {
     const files = [...this.#filesByPath]
       .map(([path, file]) => ({ path, file, bytes: file.synced.findLastIndex((byte) => byte !== 0) + 1 }))
       .filter(({ path, bytes }) => path.startsWith(`${folder}/`) && bytes >= rotBytesMin)
@@ -97,10 +97,10 @@ export class SimulatedDisk {
         content = overlay(content, position, data);
         continue;
       }
-      const prefix = roll < 0.8;
+      const keepsPrefixOnly = roll < 0.8;
       const stop = random.int(Math.ceil(data.byteLength / sectorBytes) + 1);
       for (let sector = 0; sector * sectorBytes < data.byteLength; sector += 1) {
-        if (prefix ? sector >= stop : random.next() < 0.5) continue;
+        if (keepsPrefixOnly ? sector >= stop : random.next() < 0.5) continue;
         const start = sector * sectorBytes;
         content = overlay(content, position + start, data.subarray(start, start + sectorBytes));
       }
@@ -244,7 +244,7 @@ export class SimulatedDisk {
       truncate: (size) =>
         this.#withLatency(async () => {
           this.#requireWritable(path);
-          file.content = resized(file.content, size);
+          file.content = resize(file.content, size);
           file.synced = file.synced.slice(0, size);
           // Truncate these writes, do not remove them: a sync in progress counts them.
           file.dirty = file.dirty.map(({ position, data }) => ({
@@ -280,7 +280,7 @@ function applyChange(filesByPath: Map<string, FileState>, change: NameChange): v
 }
 
 /** Returns a copy with the new size; added bytes are zero. */
-function resized(content: Uint8Array, size: number): Uint8Array {
+function resize(content: Uint8Array, size: number): Uint8Array {
   const result = new Uint8Array(size);
   result.set(content.subarray(0, size));
   return result;

@@ -41,10 +41,10 @@ export interface InFlightMessage {
 const baseDelayMs = 0.1;
 const baseJitterMs = 0.3;
 /** Longest additional delay of a reordered or duplicated datagram. */
-const reorderMs = 40;
+const reorderDelayMaxMs = 40;
 /** A connection breaks if a message waits for longer than this, as with TCP's timeout. */
 const stallMs = 8_000;
-const retryMs = 20;
+const stallCheckMs = 20;
 
 interface HostListener {
   readonly options: ListenOptions;
@@ -168,7 +168,7 @@ function keyOf({ host, port }: Address): string {
   return `${host}:${port}`;
 }
 
-interface Party {
+interface EndpointInfo {
   readonly host: string;
   readonly identity: Identity;
   readonly messageBytesMax: number;
@@ -180,7 +180,7 @@ class Pipe {
   readonly server: ConnectionEnd;
   readonly listenerId: symbol;
 
-  constructor(kernel: Kernel, network: SimulatedNetwork, client: Party, listener: HostListener) {
+  constructor(kernel: Kernel, network: SimulatedNetwork, client: EndpointInfo, listener: HostListener) {
     const { tls, messageBytesMax } = listener.options;
     const server = { host: listener.host, identity: tls.identity, messageBytesMax };
     this.listenerId = listener.id;
@@ -221,7 +221,7 @@ class ConnectionEnd implements Connection {
   #stalledMessages: Uint8Array[] = [];
   #pendingClose: { readonly code: number; readonly reason: string } | undefined;
 
-  constructor(kernel: Kernel, network: SimulatedNetwork, pipe: Pipe, local: Party, remoteParty: Party) {
+  constructor(kernel: Kernel, network: SimulatedNetwork, pipe: Pipe, local: EndpointInfo, remoteParty: EndpointInfo) {
     this.#kernel = kernel;
     this.#network = network;
     this.#pipe = pipe;
@@ -256,7 +256,7 @@ class ConnectionEnd implements Connection {
     if (faults.blocked === true || random.next() < (faults.lossRate ?? 0)) return;
     const copyCount = random.next() < (faults.duplicateRate ?? 0) ? 2 : 1;
     for (let copy = 0; copy < copyCount; copy += 1) {
-      const extraDelayMs = copy > 0 || random.next() < (faults.reorderRate ?? 0) ? random.next() * reorderMs : 0;
+      const extraDelayMs = copy > 0 || random.next() < (faults.reorderRate ?? 0) ? random.next() * reorderDelayMaxMs : 0;
       this.#deliver(data, this.#network.delayMs(this.host, this.#otherHost) + extraDelayMs, true);
     }
   }
@@ -270,7 +270,7 @@ class ConnectionEnd implements Connection {
     }
     const { nowMs } = this.#kernel;
     const isLost = this.#random.next() < (this.#network.faults(this.host, this.#otherHost).lossRate ?? 0);
-    const delayMs = this.#network.delayMs(this.host, this.#otherHost) + (isLost ? reorderMs : 0);
+    const delayMs = this.#network.delayMs(this.host, this.#otherHost) + (isLost ? reorderDelayMaxMs : 0);
     this.#lastArrivalAtMs = Math.max(this.#lastArrivalAtMs, nowMs + delayMs);
     this.#deliver(data, this.#lastArrivalAtMs - nowMs, false);
   }
@@ -292,9 +292,9 @@ class ConnectionEnd implements Connection {
         this.#pipe.otherEnd(this).breakLater();
         return;
       }
-      this.#kernel.schedule(retryMs, checkLink);
+      this.#kernel.schedule(stallCheckMs, checkLink);
     };
-    this.#kernel.schedule(retryMs, checkLink);
+    this.#kernel.schedule(stallCheckMs, checkLink);
   }
 
   #deliver(data: Uint8Array, delayMs: number, isDatagram: boolean): void {

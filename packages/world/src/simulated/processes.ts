@@ -64,7 +64,7 @@ export class SimulatedProcesses {
         await this.#kernel.delay(1);
         return this.#spawnInteractive(this.#requireBehaviour(options.command));
       },
-      reference: async (pid) => this.#processesByPid.get(pid)?.reference,
+      referenceOf: async (pid) => this.#processesByPid.get(pid)?.reference,
       isAlive: async (reference) =>
         this.#processesByPid.get(reference.pid)?.reference.startToken === reference.startToken,
       signal: async (reference, signal) => this.#signal(reference, signal),

@@ -24,7 +24,7 @@ interface Host {
   /** Incremented by each crash, which invalidates the events scheduled before it. */
   incarnation: number;
   up: boolean;
-  paused: boolean;
+  isPaused: boolean;
   /** Events that came due during the pause, in order. */
   deferredEvents: (() => void)[];
   wallOffsetMs: number;
@@ -102,12 +102,12 @@ export class Simulation {
    * Flips a bit in a file below `folder`, to simulate bit rot. The last argument, in [0, 1), selects the file
    * and the position.
    */
-  rot(
+  flipDiskBit(
     name: string,
     folder: string,
     selector: number,
   ): { readonly path: string; readonly position: number } | undefined {
-    return this.#ensureHost(name).disk.rot(folder, selector);
+    return this.#ensureHost(name).disk.flipBit(folder, selector);
   }
 
   processes(name: string): SimulatedProcesses {
@@ -122,7 +122,7 @@ export class Simulation {
     const host = this.#ensureHost(name);
     host.incarnation += 1;
     host.up = false;
-    host.paused = false;
+    host.isPaused = false;
     host.deferredEvents = [];
     this.network.crash(name);
     host.disk.crash();
@@ -134,12 +134,12 @@ export class Simulation {
    * during the pause run after resume().
    */
   pause(name: string): void {
-    this.#ensureHost(name).paused = true;
+    this.#ensureHost(name).isPaused = true;
   }
 
   resume(name: string): void {
     const host = this.#ensureHost(name);
-    host.paused = false;
+    host.isPaused = false;
     for (const run of host.deferredEvents.splice(0)) this.#queue.push(this.#nowMs, run);
   }
 
@@ -194,7 +194,7 @@ export class Simulation {
       processes: new SimulatedProcesses(kernel),
       incarnation: 0,
       up: false,
-      paused: false,
+      isPaused: false,
       deferredEvents: [],
       wallOffsetMs: 0,
     };
@@ -205,7 +205,7 @@ export class Simulation {
   #scheduleOn(host: Host, incarnation: number, delayMs: number, run: () => void): SimEvent {
     const event = this.#queue.push(this.#nowMs + Math.max(0, delayMs), () => {
       if (host.incarnation !== incarnation) return;
-      if (host.paused)
+      if (host.isPaused)
         host.deferredEvents.push(() => event.run !== undefined && host.incarnation === incarnation && run());
       else run();
     });

@@ -11,7 +11,7 @@ import type {
   ReviewedAttributes,
 } from './contract.js';
 import { mutatingWebhookKind } from './kinds.js';
-import { type Phase, phasesOf } from './phases.js';
+import { type Phase, createPhaseLookup } from './phases.js';
 import { admissionPlugins } from './plugins/index.js';
 
 type PluginMethod = 'admit' | 'validate' | 'connect';
@@ -22,7 +22,7 @@ export class Admission {
   readonly #observer: AdmissionObserver;
   readonly #phases: Readonly<Record<PluginMethod, (attributes: ReviewedAttributes) => Phase>>;
   /** The plugins that add to a write's transaction. */
-  readonly #reserving: readonly AdmissionPlugin[];
+  readonly #reservingPlugins: readonly AdmissionPlugin[];
   readonly #mutex = new KeyedMutex();
 
   constructor(storage: Storage, options: AdmissionOptions, observer: AdmissionObserver) {
@@ -30,11 +30,11 @@ export class Admission {
     this.#observer = observer;
     const plugins = admissionPlugins({ ...options, storage, observer });
     this.#phases = {
-      admit: phasesOf('admit', plugins, observer),
-      validate: phasesOf('validate', plugins, observer),
-      connect: phasesOf('connect', plugins, observer),
+      admit: createPhaseLookup('admit', plugins, observer),
+      validate: createPhaseLookup('validate', plugins, observer),
+      connect: createPhaseLookup('connect', plugins, observer),
     };
-    this.#reserving = plugins.filter(({ turn, reserve }) => turn !== undefined || reserve !== undefined);
+    this.#reservingPlugins = plugins.filter(({ turn, reserve }) => turn !== undefined || reserve !== undefined);
   }
 
   #isUnconfigured(configuredBy: KindInfo | undefined, kind: KindInfo): boolean {
@@ -88,12 +88,12 @@ export class Admission {
     // A subresource request such as an Eviction is admitted in two parts. Webhooks and policies see the
     // request itself, and the other plugins later see the write that it causes.
     const isSubresourceRequest = bodyKind !== undefined;
-    const runsAll = method === 'connect' || (!isSubresourceRequest && scope.skipsWebhooks !== true);
+    const runsAllPlugins = method === 'connect' || (!isSubresourceRequest && scope.skipsWebhooks !== true);
     let shouldReinvoke = false;
     const startedMs = clock.monotonicMs();
     let sinceMs = startedMs;
     for (const step of phase.steps) {
-      if (!runsAll && step.seesRequests !== isSubresourceRequest) continue;
+      if (!runsAllPlugins && step.seesRequests !== isSubresourceRequest) continue;
       if (this.#isUnconfigured(step.configuredBy, kind)) {
         step.accepted(0);
         continue;
@@ -119,8 +119,8 @@ export class Admission {
    * Calls `write` with the conditions and writes that the plugins add to its transaction, such as a quota's
    * usage. Writes with the same key from `turn` run one after the other.
    */
-  async reserved<T>(attributes: Attributes, write: (companions: Companions) => Promise<T>): Promise<T> {
-    for (const plugin of this.#reserving) {
+  async withReservations<T>(attributes: Attributes, write: (companions: Companions) => Promise<T>): Promise<T> {
+    for (const plugin of this.#reservingPlugins) {
       if (plugin.turn === undefined || this.#isUnconfigured(plugin.configuredBy, attributes.kind)) continue;
       const key = await plugin.turn(attributes);
       if (key !== undefined) return this.#mutex.take(key, async () => write(await this.#reserve(attributes)));
@@ -130,7 +130,7 @@ export class Admission {
 
   async #reserve(attributes: Attributes): Promise<Companions> {
     let reservations = noCompanions;
-    for (const plugin of this.#reserving) {
+    for (const plugin of this.#reservingPlugins) {
       if (plugin.reserve === undefined || this.#isUnconfigured(plugin.configuredBy, attributes.kind))
         continue;
       const reservation = await plugin.reserve(attributes);

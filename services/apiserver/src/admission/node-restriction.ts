@@ -32,7 +32,7 @@ export interface NodeWrite {
 }
 
 const mirrorAnnotation = 'kubernetes.io/config.mirror';
-const restrictedLabels = 'node-restriction.kubernetes.io';
+const restrictedLabelDomain = 'node-restriction.kubernetes.io';
 /**
  * Labels in Kubernetes' domains that a kubelet may set on its node. All other labels in these domains are
  * forbidden, because they influence the placement of workloads.
@@ -61,32 +61,32 @@ export function restrictNode(scope: RequestScope, graph: NodeGraph, write: NodeW
   const nodeName = nodeNameOf(scope.user);
   if (nodeName === undefined) return;
   const { kind, object, operation } = write;
-  const refuse = (why: string) => statusErrors.forbidden(kind, object.metadata.name, why);
-  if (nodeName === '') throw refuse(`could not determine node from user "${scope.user.name}"`);
+  const forbiddenError = (why: string) => statusErrors.forbidden(kind, object.metadata.name, why);
+  if (nodeName === '') throw forbiddenError(`could not determine node from user "${scope.user.name}"`);
   switch (`${kind.group}/${kind.kind}`) {
     case '/Pod':
-      restrictPod(nodeName, graph, write, refuse);
+      restrictPod(nodeName, graph, write, forbiddenError);
       return;
     case '/Node':
-      restrictOwnNode(nodeName, write, refuse);
+      restrictOwnNode(nodeName, write, forbiddenError);
       return;
     case '/PersistentVolumeClaim':
-      restrictPvc(nodeName, write, refuse);
+      restrictPvc(nodeName, write, forbiddenError);
       return;
     case 'coordination.k8s.io/Lease':
       if (object.metadata.namespace !== 'kube-node-lease')
-        throw refuse('can only access leases in the "kube-node-lease" system namespace');
+        throw forbiddenError('can only access leases in the "kube-node-lease" system namespace');
       if (object.metadata.name !== nodeName)
-        throw refuse('can only access node lease with the same name as the requesting node');
+        throw forbiddenError('can only access node lease with the same name as the requesting node');
       return;
     case 'storage.k8s.io/CSINode':
       if (object.metadata.name !== nodeName)
-        throw refuse('can only access CSINode with the same name as the requesting node');
+        throw forbiddenError('can only access CSINode with the same name as the requesting node');
       return;
     case 'resource.k8s.io/ResourceSlice': {
       const slice = operation === 'CREATE' ? object : (write.old ?? object);
       if (sliceNodeName(slice) !== nodeName)
-        throw refuse(
+        throw forbiddenError(
           operation === 'CREATE'
             ? 'can only create ResourceSlice with the same NodeName as the requesting node'
             : 'can only access ResourceSlice with the same NodeName as the requesting node',
@@ -97,65 +97,65 @@ export function restrictNode(scope: RequestScope, graph: NodeGraph, write: NodeW
   }
 }
 
-type Refuse = (why: string) => ApiError;
+type ErrorFactory = (why: string) => ApiError;
 
 function sliceNodeName(slice: KubeObject): unknown {
   return typeof slice.spec === 'object' && slice.spec !== null ? propertiesOf(slice.spec).nodeName : '';
 }
 
-function restrictPod(nodeName: string, graph: NodeGraph, write: NodeWrite, refuse: Refuse): void {
+function restrictPod(nodeName: string, graph: NodeGraph, write: NodeWrite, forbiddenError: ErrorFactory): void {
   const pod = write.object as Pod;
   if (write.operation === 'CREATE') {
-    restrictMirrorPod(nodeName, graph, pod, refuse);
+    restrictMirrorPod(nodeName, graph, pod, forbiddenError);
     return;
   }
   if (write.operation === 'DELETE') {
     if (pod.spec?.nodeName !== nodeName)
-      throw refuse(`node "${nodeName}" can only delete pods with spec.nodeName set to itself`);
+      throw forbiddenError(`node "${nodeName}" can only delete pods with spec.nodeName set to itself`);
     return;
   }
   const old = (write.old ?? write.object) as Pod;
   if (write.subresource === '')
-    throw refuse(`unexpected operation "UPDATE", node "${nodeName}" can only create and delete mirror pods`);
+    throw forbiddenError(`unexpected operation "UPDATE", node "${nodeName}" can only create and delete mirror pods`);
   if (write.subresource !== undefined && write.subresource !== 'status')
-    throw refuse(
+    throw forbiddenError(
       `unexpected pod subresource "${write.subresource}", only 'status' and 'eviction' are allowed`,
     );
   if (old.spec?.nodeName !== nodeName)
-    throw refuse(`node "${nodeName}" can only update pod status for pods with spec.nodeName set to itself`);
+    throw forbiddenError(`node "${nodeName}" can only update pod status for pods with spec.nodeName set to itself`);
   if (!deepEqual(old.metadata.labels ?? {}, pod.metadata.labels ?? {}))
-    throw refuse(`node "${nodeName}" cannot update labels through pod status`);
+    throw forbiddenError(`node "${nodeName}" cannot update labels through pod status`);
   if (!deepEqual(old.status?.resourceClaimStatuses ?? [], pod.status?.resourceClaimStatuses ?? []))
-    throw refuse(`node "${nodeName}" cannot update resource claim statues`);
+    throw forbiddenError(`node "${nodeName}" cannot update resource claim statues`);
 }
 
 /**
  * Checks mirror pods, which represent a kubelet's static pods. They cannot
  * refer to secrets or other objects.
  */
-function restrictMirrorPod(nodeName: string, graph: NodeGraph, pod: Pod, refuse: Refuse): void {
+function restrictMirrorPod(nodeName: string, graph: NodeGraph, pod: Pod, forbiddenError: ErrorFactory): void {
   if (pod.metadata.annotations?.[mirrorAnnotation] === undefined)
-    throw refuse(
+    throw forbiddenError(
       `pod does not have "${mirrorAnnotation}" annotation, node "${nodeName}" can only create mirror pods`,
     );
   if (pod.spec?.nodeName !== nodeName)
-    throw refuse(`node "${nodeName}" can only create pods with spec.nodeName set to itself`);
+    throw forbiddenError(`node "${nodeName}" can only create pods with spec.nodeName set to itself`);
   const owners = pod.metadata.ownerReferences ?? [];
   const [owner] = owners;
   if (owners.length > 1)
-    throw refuse(`node "${nodeName}" can only create pods with a single owner reference set to itself`);
+    throw forbiddenError(`node "${nodeName}" can only create pods with a single owner reference set to itself`);
   if (owner === undefined || owner.apiVersion !== 'v1' || owner.kind !== 'Node' || owner.name !== nodeName)
-    throw refuse(`node "${nodeName}" can only create pods with an owner reference set to itself`);
+    throw forbiddenError(`node "${nodeName}" can only create pods with an owner reference set to itself`);
   if (owner.controller !== true)
-    throw refuse(`node "${nodeName}" can only create pods with a controller owner reference set to itself`);
+    throw forbiddenError(`node "${nodeName}" can only create pods with a controller owner reference set to itself`);
   if (owner.blockOwnerDeletion === true)
-    throw refuse(`node "${nodeName}" must not set blockOwnerDeletion on an owner reference`);
+    throw forbiddenError(`node "${nodeName}" must not set blockOwnerDeletion on an owner reference`);
   const uid = graph.getNode(nodeName)?.metadata.uid;
   if (uid === undefined) throw statusErrors.notFound(nodeKind, nodeName);
-  if (owner.uid !== uid) throw refuse(`node ${nodeName} UID mismatch: expected ${owner.uid} got ${uid}`);
-  const referenced = firstReferencedResource(pod);
-  if (referenced !== undefined)
-    throw refuse(`node "${nodeName}" can not create pods that reference ${referenced}`);
+  if (owner.uid !== uid) throw forbiddenError(`node ${nodeName} UID mismatch: expected ${owner.uid} got ${uid}`);
+  const referencedResource = firstReferencedResource(pod);
+  if (referencedResource !== undefined)
+    throw forbiddenError(`node "${nodeName}" can not create pods that reference ${referencedResource}`);
 }
 
 /**
@@ -180,8 +180,8 @@ export async function assertCsrForOwnNode(user: UserInfo, kind: KindInfo, object
   if (nodeNameOf(user) === undefined || !kubeletSigners.includes(signerName)) return;
   // Imported on demand, because few clusters get such requests.
   const { readRequest } = await import('@kubelab/pki');
-  const requested = await readRequest(Buffer.from(request, 'base64').toString());
-  if (requested?.commonName !== user.name)
+  const csr = await readRequest(Buffer.from(request, 'base64').toString());
+  if (csr?.commonName !== user.name)
     throw statusErrors.forbidden(
       kind,
       object.metadata.name,
@@ -189,29 +189,29 @@ export async function assertCsrForOwnNode(user: UserInfo, kind: KindInfo, object
     );
 }
 
-function restrictOwnNode(nodeName: string, write: NodeWrite, refuse: Refuse): void {
+function restrictOwnNode(nodeName: string, write: NodeWrite, forbiddenError: ErrorFactory): void {
   const newNode = write.object as Node;
   const { name, labels } = newNode.metadata;
-  if (name !== nodeName) throw refuse(`node "${nodeName}" is not allowed to modify node "${name}"`);
+  if (name !== nodeName) throw forbiddenError(`node "${nodeName}" is not allowed to modify node "${name}"`);
   const old = write.operation === 'UPDATE' ? (write.old as Node | undefined) : undefined;
   if (write.operation === 'CREATE') {
     if (newNode.spec?.configSource !== undefined)
-      throw refuse(`node "${nodeName}" is not allowed to create pods with a non-nil configSource`);
+      throw forbiddenError(`node "${nodeName}" is not allowed to create pods with a non-nil configSource`);
     const forbiddenKeys = forbiddenLabels(labels, undefined);
     if (forbiddenKeys.length > 0)
-      throw refuse(`node "${nodeName}" is not allowed to set the following labels: ${forbiddenKeys.join(', ')}`);
+      throw forbiddenError(`node "${nodeName}" is not allowed to set the following labels: ${forbiddenKeys.join(', ')}`);
   }
   if (old === undefined) return;
   const source = newNode.spec?.configSource;
   if (source !== undefined && !deepEqual(source, old.spec?.configSource))
-    throw refuse(`node "${nodeName}" is not allowed to update configSource to a new non-nil configSource`);
+    throw forbiddenError(`node "${nodeName}" is not allowed to update configSource to a new non-nil configSource`);
   if (!deepEqual(newNode.spec?.taints ?? [], old.spec?.taints ?? []))
-    throw refuse(`node "${nodeName}" is not allowed to modify taints`);
+    throw forbiddenError(`node "${nodeName}" is not allowed to modify taints`);
   const forbidden = forbiddenLabels(labels, old.metadata.labels);
-  if (forbidden.length > 0) throw refuse(`is not allowed to modify labels: ${forbidden.join(', ')}`);
+  if (forbidden.length > 0) throw forbiddenError(`is not allowed to modify labels: ${forbidden.join(', ')}`);
   const ownersOf = (version: Node) => version.metadata.ownerReferences ?? [];
   if (!deepEqual(ownersOf(newNode), ownersOf(old)))
-    throw refuse(`node "${nodeName}" is not allowed to modify ownerReferences`);
+    throw forbiddenError(`node "${nodeName}" is not allowed to modify ownerReferences`);
 }
 
 type Labels = Readonly<Record<string, string>> | undefined;
@@ -224,13 +224,13 @@ function forbiddenLabels(newLabels: Labels, old: Labels): string[] {
 function isForbiddenLabel(key: string): boolean {
   const domain = key.includes('/') ? key.slice(0, key.indexOf('/')) : '';
   const within = (parent: string) => domain === parent || domain.endsWith(`.${parent}`);
-  if (within(restrictedLabels)) return true;
+  if (within(restrictedLabelDomain)) return true;
   if (!within('kubernetes.io') && !within('k8s.io')) return false;
   return !kubeletLabels.has(key) && !kubeletLabelDomains.some(within);
 }
 
-function restrictPvc(nodeName: string, write: NodeWrite, refuse: Refuse): void {
-  if (write.operation !== 'UPDATE') throw refuse('may only update PVC status');
+function restrictPvc(nodeName: string, write: NodeWrite, forbiddenError: ErrorFactory): void {
+  if (write.operation !== 'UPDATE') throw forbiddenError('may only update PVC status');
   const protectedFields = (claim: KubeObject) => {
     const { metadata, status, ...rest } = claim as PersistentVolumeClaim;
     const { managedFields: _managed, resourceVersion: _version, ...protectedMetadata } = metadata;
@@ -244,7 +244,7 @@ function restrictPvc(nodeName: string, write: NodeWrite, refuse: Refuse): void {
     return { ...rest, metadata: protectedMetadata, status: protectedStatus };
   };
   if (!deepEqual(protectedFields(write.object), protectedFields(write.old ?? write.object)))
-    throw refuse(
+    throw forbiddenError(
       `node "${nodeName}" is not allowed to update fields other than status.capacity and status.conditions`,
     );
 }
@@ -257,7 +257,7 @@ function restrictPvc(nodeName: string, write: NodeWrite, refuse: Refuse): void {
 export function assertTokenForOwnPod(
   authorizer: Authorizer,
   user: UserInfo,
-  requested: {
+  tokenRequest: {
     readonly kind: KindInfo;
     readonly namespace: string;
     readonly name: string;
@@ -268,24 +268,24 @@ export function assertTokenForOwnPod(
   const nodeName = nodeNameOf(user);
   if (nodeName === undefined) return;
   const { graph } = authorizer;
-  const { boundObject, kind, name, namespace, audiences } = requested;
-  const refuse = (why: string) => statusErrors.forbidden(kind, name, why);
+  const { boundObject, kind, name, namespace, audiences } = tokenRequest;
+  const forbiddenError = (why: string) => statusErrors.forbidden(kind, name, why);
   if (boundObject === undefined || boundObject.apiVersion !== 'v1' || boundObject.kind !== 'Pod' || boundObject.name === '')
-    throw refuse('node requested token not bound to a pod');
-  if (boundObject.uid === '') throw refuse('node requested token with a pod binding without a uid');
+    throw forbiddenError('node requested token not bound to a pod');
+  if (boundObject.uid === '') throw forbiddenError('node requested token with a pod binding without a uid');
   const pod = graph.getPod(namespace, boundObject.name);
   if (pod === undefined) throw statusErrors.notFound(podKind, boundObject.name);
   const { uid } = pod.metadata;
   const uidMismatch = `the UID in the bound object reference (${boundObject.uid}) does not match the UID in record`;
-  if (boundObject.uid !== uid) throw refuse(`${uidMismatch}. The object might have been deleted and then recreated`);
+  if (boundObject.uid !== uid) throw forbiddenError(`${uidMismatch}. The object might have been deleted and then recreated`);
   if (pod.spec?.nodeName !== nodeName)
-    throw refuse('node requested token bound to a pod scheduled on a different node');
-  if (audiences.length > 1) throw refuse('node may only request 0 or 1 audiences');
+    throw forbiddenError('node requested token bound to a pod scheduled on a different node');
+  if (audiences.length > 1) throw forbiddenError('node may only request 0 or 1 audiences');
   const [audience = ''] = audiences;
   if (graph.requestsAudience(pod, audience)) return;
   const verb = 'request-serviceaccounts-token-audience';
   if (authorizer.allows(user, { verb, group: '', resource: audience, subresource: '', namespace, name }))
     return;
   const who = `${user.name} is not authorized to request tokens for this audience`;
-  throw refuse(`audience ${JSON.stringify(audience)} not found in pod spec volume, ${who}`);
+  throw forbiddenError(`audience ${JSON.stringify(audience)} not found in pod spec volume, ${who}`);
 }

@@ -22,7 +22,7 @@ interface Step extends DurationRecorders {
  * Returns a function that finds the admission plugins that implement `method` and apply to a request, with
  * their latency metrics. The result is cached per kind and operation.
  */
-export function phasesOf(
+export function createPhaseLookup(
   method: 'admit' | 'validate' | 'connect',
   plugins: readonly AdmissionPlugin[],
   observer: AdmissionObserver,

@@ -14,22 +14,22 @@ export async function assertCertificateForOwnPod(
   if (nodeName === undefined) return;
   const { spec } = object as PodCertificateRequest;
   const { name, namespace = '' } = object.metadata;
-  const refuse = (why: string) => statusErrors.forbidden(kind, name, `node "${nodeName}" ${why}`);
+  const forbiddenError = (why: string) => statusErrors.forbidden(kind, name, `node "${nodeName}" ${why}`);
   if (spec.nodeName !== nodeName || spec.nodeUID !== authorizer.graph.getNode(nodeName)?.metadata.uid)
-    throw refuse('can only request pod certificates with its own name and UID');
+    throw forbiddenError('can only request pod certificates with its own name and UID');
   const pod = authorizer.graph.getPod(namespace, spec.podName);
   if (pod?.spec?.nodeName !== nodeName || pod.metadata.uid !== spec.podUID)
-    throw refuse(`has no pod "${namespace}/${spec.podName}" with the UID ${spec.podUID}`);
+    throw forbiddenError(`has no pod "${namespace}/${spec.podName}" with the UID ${spec.podUID}`);
   // This also excludes mirror pods, which have no service account.
   const account = await storage.get(serviceAccountKind, namespace, spec.serviceAccountName);
   if (
     pod.spec.serviceAccountName !== spec.serviceAccountName ||
     account?.metadata.uid !== spec.serviceAccountUID
   )
-    throw refuse('can only request a certificate with the service account of the pod');
+    throw forbiddenError('can only request a certificate with the service account of the pod');
   const sources = (pod.spec.volumes ?? []).flatMap(({ projected }) => projected?.sources ?? []);
   if (sources.some(({ podCertificate }) => podCertificate?.signerName === spec.signerName)) return;
   const permission = { verb: 'request-podcertificate-signer', group: kind.group, resource: spec.signerName };
   if (!authorizer.allows(user, { ...permission, subresource: '', namespace, name: spec.serviceAccountName }))
-    throw refuse(`cannot use the signer "${spec.signerName}", which no volume of the pod names`);
+    throw forbiddenError(`cannot use the signer "${spec.signerName}", which no volume of the pod names`);
 }

@@ -35,7 +35,7 @@ import {
   defaultPort,
   isAvailable,
   availableLocally,
-  passed,
+  checksPassed,
   withAvailability,
 } from './availability.js';
 import { Extension } from './extension.js';
@@ -45,7 +45,7 @@ import { mergeAuthenticationData } from './front-proxy.js';
 import { automanagedLabel, customPriority, isBuiltIn, buildLocalApiServices, apiServiceName } from './local-services.js';
 
 /** Extension servers are checked this often even if nothing changes, like in kube-aggregator. */
-const recheckMs = 30_000;
+const recheckIntervalMs = 30_000;
 const trustCheckMs = 60_000;
 /** Debounce delay between a CRD change and the registration of its APIService. */
 const registerDelayMs = 200;
@@ -123,7 +123,7 @@ export class ApiServices {
    * Starts writing the local APIServices and the authentication ConfigMap. The system namespaces must already
    * exist.
    */
-  publish(): void {
+  startPublishing(): void {
     this.#mayPublish = true;
     this.#queue.add(trustKey);
     this.#queue.add(registerKey);
@@ -150,7 +150,7 @@ export class ApiServices {
    */
   discoveryVersions(served: readonly GroupVersion[]): readonly (GroupVersion | RemoteVersion)[] {
     if (this.#extensions.size === 0) return served;
-    const remote = [...this.#extensions.values()].map(({ apiService, resources }) => {
+    const remoteVersions = [...this.#extensions.values()].map(({ apiService, resources }) => {
       const {
         group = '',
         version = '',
@@ -160,7 +160,7 @@ export class ApiServices {
       const isStale = !isAvailable(apiService) || resources === undefined;
       return { group, version, isStale, resources: resources ?? [], groupPriorityMinimum, versionPriority };
     });
-    remote.sort(
+    remoteVersions.sort(
       (a, b) =>
         b.groupPriorityMinimum - a.groupPriorityMinimum ||
         (a.group < b.group ? -1 : a.group > b.group ? 1 : 0) ||
@@ -169,13 +169,13 @@ export class ApiServices {
     );
     const localVersions = served.filter(({ group, version }) => !this.#extensions.has(`${version}.${group}`));
     const isBuiltInVersion = ({ group, version }: GroupVersion) => isBuiltIn(`${version}.${group}`);
-    const outranksCrds = (groupVersion: (typeof remote)[number]) =>
+    const outranksCrds = (groupVersion: (typeof remoteVersions)[number]) =>
       groupVersion.groupPriorityMinimum > customPriority.group;
     return [
       ...localVersions.filter(isBuiltInVersion),
-      ...remote.filter(outranksCrds),
+      ...remoteVersions.filter(outranksCrds),
       ...localVersions.filter((groupVersion) => !isBuiltInVersion(groupVersion)),
-      ...remote.filter((groupVersion) => !outranksCrds(groupVersion)),
+      ...remoteVersions.filter((groupVersion) => !outranksCrds(groupVersion)),
     ];
   }
 
@@ -287,9 +287,9 @@ export class ApiServices {
       checkService(extension.apiService, backingService, slices) ?? (await this.#checkDiscovery(extension));
     // The APIService was deleted or changed meanwhile.
     if (this.#extensions.get(name) !== extension) return {};
-    await this.#updateAvailability(extension.apiService, failure ?? passed);
+    await this.#updateAvailability(extension.apiService, failure ?? checksPassed);
     if (failure?.reason === 'FailedDiscoveryCheck') throw apiError('ServiceUnavailable', failure.message);
-    return { requeueAfterMs: recheckMs };
+    return { requeueAfterMs: recheckIntervalMs };
   }
 
   async #checkDiscovery(extension: Extension): Promise<Availability | undefined> {

@@ -20,7 +20,7 @@ export const availableLocally: Availability = {
   message: 'Local APIServices are always available',
 };
 
-export const passed: Availability = { status: 'True', reason: 'Passed', message: 'all checks passed' };
+export const checksPassed: Availability = { status: 'True', reason: 'Passed', message: 'all checks passed' };
 
 /** The default port of spec.service. */
 export const defaultPort = 443;

@@ -107,11 +107,11 @@ export class ExtensionServer {
       else signal.addEventListener('abort', onAbort, { once: true });
       request.on('close', () => signal.removeEventListener('abort', onAbort));
       request.on('error', reject);
-      request.on('response', (message) => resolve(responseOf(message)));
-      request.on('upgrade', (message, socket, received) => {
+      request.on('response', (message) => resolve(toExtensionResponse(message)));
+      request.on('upgrade', (message, socket, initialBytes) => {
         const close = () => void socket.destroy();
-        const connection = { type: 'connection', head: formatUpgradeHead(message), received, socket, close } as const;
-        resolve({ ...responseOf(message), upgrade: connection });
+        const connection = { type: 'connection', head: formatUpgradeHead(message), initialBytes, socket, close } as const;
+        resolve({ ...toExtensionResponse(message), upgrade: connection });
       });
     });
     if (body instanceof Uint8Array) request.end(body);
@@ -123,10 +123,10 @@ export class ExtensionServer {
   async connect(): Promise<TLSSocket> {
     const { world, frontProxy, serverName, caPem, insecureSkipTlsVerify, dial } = this.#options;
     const { host, port, stream, done } = await dial();
-    const plain = stream === undefined ? connect({ host, port }) : new WireDuplex(stream);
+    const rawSocket = stream === undefined ? connect({ host, port }) : new WireDuplex(stream);
     return new Promise((resolve, reject) => {
       const secure = connectTls({
-        socket: plain,
+        socket: rawSocket,
         servername: serverName,
         cert: frontProxy.certPem,
         key: frontProxy.keyPem,
@@ -142,10 +142,10 @@ export class ExtensionServer {
       const onTimeout = () =>
         fail(new Error(`no TLS connection to ${host}:${port} within ${connectTimeoutMs} ms`));
       const timer = world.timers.setTimeout(onTimeout, connectTimeoutMs);
-      plain.on('error', fail);
+      rawSocket.on('error', fail);
       secure.on('error', fail);
       secure.once('close', () => {
-        plain.destroy();
+        rawSocket.destroy();
         done();
       });
       secure.once('secureConnect', () => {
@@ -160,7 +160,7 @@ export class ExtensionServer {
   }
 }
 
-function responseOf(message: IncomingMessage): ExtensionResponse {
+function toExtensionResponse(message: IncomingMessage): ExtensionResponse {
   const headers: Record<string, string> = {};
   for (const [name, value] of Object.entries(message.headers))
     if (value !== undefined) headers[name] = typeof value === 'string' ? value : value.join(', ');

@@ -5,7 +5,7 @@ import { defaultPort } from './availability.js';
 import { type ExtensionDocuments, parseExtensionDocuments } from './extension-documents.js';
 import type { ExtensionResponse, ExtensionServer } from './extension-server.adapter.js';
 import { identityHeaders } from './front-proxy.js';
-import { resourcesOf } from './reported-resources.js';
+import { toDiscoveredResources } from './reported-resources.js';
 
 const attemptsMax = 3;
 const responseTimeoutMs = 5_000;
@@ -59,7 +59,7 @@ export class Extension {
         const { group = '', version = '' } = this.apiService.spec ?? {};
         if (text !== this.#resourcesText) this.#documentsReadAtMs = undefined;
         this.#resourcesText = text;
-        this.resources = resourcesOf(tryParseJson(text), { group, version });
+        this.resources = toDiscoveredResources(tryParseJson(text), { group, version });
         return;
       } catch (error) {
         const why = messageOf(error);

@@ -38,7 +38,7 @@ export function unavailable(why = 'service unavailable'): ApiReply {
  * Passes an authorized request on to an extension server, with the user's identity in headers. `isLongRunning` marks
  * watches and other streams without an end.
  */
-export async function relay(server: ExtensionServer, call: ApiCall, isLongRunning: boolean): Promise<ApiReply> {
+export async function relayToExtension(server: ExtensionServer, call: ApiCall, isLongRunning: boolean): Promise<ApiReply> {
   if (isAmbiguousPath(call.path))
     return textReply(400, 'the path contains an encoded slash, an empty part, a dot as a part, or a query\n');
   if (!hasHeaderSafeNames(call.user))

@@ -9,7 +9,7 @@ const textOf = (value: unknown): string => (typeof value === 'string' ? value : 
  * Converts the APIResourceList of an extension server to the form of aggregated discovery. Returns undefined
  * if the document has another form.
  */
-export function resourcesOf(
+export function toDiscoveredResources(
   document: unknown,
   { group, version }: { readonly group: string; readonly version: string },
 ): readonly object[] | undefined {
@@ -17,35 +17,35 @@ export function resourcesOf(
     return undefined;
   const resourcesByName = new Map<string, DiscoveredResource>();
   const apiResources = document.resources.filter(isObject).filter(({ name }) => typeof name === 'string');
-  const responseKind = (reported: Record<string, unknown>) => ({
-    group: textOf(reported.group) || group,
-    version: textOf(reported.version) || version,
-    kind: textOf(reported.kind),
+  const responseKindOf = (apiResource: Record<string, unknown>) => ({
+    group: textOf(apiResource.group) || group,
+    version: textOf(apiResource.version) || version,
+    kind: textOf(apiResource.kind),
   });
-  const scope = (reported: Record<string, unknown>) =>
-    reported.namespaced === true ? 'Namespaced' : 'Cluster';
+  const scope = (apiResource: Record<string, unknown>) =>
+    apiResource.namespaced === true ? 'Namespaced' : 'Cluster';
   const isSubresource = ({ name }: Record<string, unknown>) => textOf(name).includes('/');
-  for (const reported of apiResources.filter((resource) => !isSubresource(resource)))
-    resourcesByName.set(textOf(reported.name), {
-      resource: textOf(reported.name),
-      responseKind: responseKind(reported),
-      scope: scope(reported),
-      singularResource: textOf(reported.singularName),
-      verbs: reported.verbs ?? [],
-      ...(reported.shortNames === undefined ? {} : { shortNames: reported.shortNames }),
-      ...(reported.categories === undefined ? {} : { categories: reported.categories }),
+  for (const apiResource of apiResources.filter((resource) => !isSubresource(resource)))
+    resourcesByName.set(textOf(apiResource.name), {
+      resource: textOf(apiResource.name),
+      responseKind: responseKindOf(apiResource),
+      scope: scope(apiResource),
+      singularResource: textOf(apiResource.singularName),
+      verbs: apiResource.verbs ?? [],
+      ...(apiResource.shortNames === undefined ? {} : { shortNames: apiResource.shortNames }),
+      ...(apiResource.categories === undefined ? {} : { categories: apiResource.categories }),
     });
-  for (const reported of apiResources.filter(isSubresource)) {
-    const [resource = '', subresource = ''] = textOf(reported.name).split('/');
+  for (const apiResource of apiResources.filter(isSubresource)) {
+    const [resource = '', subresource = ''] = textOf(apiResource.name).split('/');
     // A subresource can exist without its resource.
     const parent = resourcesByName.get(resource) ?? {
       resource,
-      scope: scope(reported),
+      scope: scope(apiResource),
       singularResource: '',
       verbs: [],
     };
     resourcesByName.set(resource, parent);
-    const entry = { subresource, responseKind: responseKind(reported), verbs: reported.verbs ?? [] };
+    const entry = { subresource, responseKind: responseKindOf(apiResource), verbs: apiResource.verbs ?? [] };
     parent.subresources = [...(parent.subresources ?? []), entry];
   }
   return [...resourcesByName.values()];

@@ -5,7 +5,7 @@ import type { Attributes } from '../auth/attributes.js';
 import { attributesOf } from '../auth/authorize-request.js';
 import { holdWhileReading, releaseOnClose } from '../endpoints/held-streams.js';
 import type { ApiCall, ApiReply, CallHead } from '../request/contract.js';
-import { type RequestInfo, requestInfo, searchOf } from '../request/request-info.js';
+import { type RequestInfo, parseRequestInfo, searchOf } from '../request/request-info.js';
 import type { Annotate, UserInfo } from '../request/scope.js';
 import { type AuditConfig, type AuditRule, auditApiVersion, type Stage } from './contract.js';
 import {
@@ -48,7 +48,7 @@ export class Auditor {
   /** Writes the only event of a request with invalid credentials. */
   async unauthorized(call: CallHead): Promise<void> {
     const status = { kind: 'Status', status: 'Failure', message: 'Unauthorized', reason: 'Unauthorized' };
-    const audit = this.begin(call, requestInfo(call.method, call.path, call.query), undefined);
+    const audit = this.begin(call, parseRequestInfo(call.method, call.path, call.query), undefined);
     await audit?.write('ResponseStarted', { responseStatus: responseStatusOf(401, status) });
   }
 

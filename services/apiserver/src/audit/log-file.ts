@@ -4,7 +4,7 @@ import type { AuditSink } from './contract.js';
 /** Limit of buffered events. If the disk hangs, events beyond it are dropped. */
 const pendingBytesMax = 64 * 2 ** 20;
 
-export interface Rotation {
+export interface RotationLimits {
   readonly bytesMax: number;
   /** Limits for the rotated files. 0: no limit. */
   readonly backupsMax: number;
@@ -19,13 +19,13 @@ export class AuditLogFile implements AuditSink {
   readonly #world: Pick<World, 'disk' | 'clock'>;
   readonly #path: string;
   readonly #pathParts: { readonly folder: string; readonly stem: string; readonly extension: string };
-  readonly #rotation: Rotation;
+  readonly #rotation: RotationLimits;
   #pendingLines: Uint8Array[] = [];
   #pendingBytes = 0;
   #written: Promise<void> = Promise.resolve();
-  #rotatedMs = 0;
+  #rotatedAtMs = 0;
 
-  constructor(world: Pick<World, 'disk' | 'clock'>, path: string, rotation: Rotation) {
+  constructor(world: Pick<World, 'disk' | 'clock'>, path: string, rotation: RotationLimits) {
     this.#world = world;
     this.#path = path;
     this.#rotation = rotation;
@@ -74,13 +74,13 @@ export class AuditLogFile implements AuditSink {
     const { backupsMax, ageMsMax } = this.#rotation;
     const backupNameAt = (ms: number) =>
       `${stem}-${new Date(Math.max(0, ms)).toISOString().slice(0, -1).replaceAll(':', '-')}${extension}`;
-    this.#rotatedMs = Math.max(clock.nowMs(), this.#rotatedMs + 1);
-    await disk.rename(this.#path, `${folder}${backupNameAt(this.#rotatedMs)}`);
+    this.#rotatedAtMs = Math.max(clock.nowMs(), this.#rotatedAtMs + 1);
+    await disk.rename(this.#path, `${folder}${backupNameAt(this.#rotatedAtMs)}`);
     const isBackup = (name: string) =>
       name.replace(/-\d{4}-\d\d-\d\dT[\d-]{8}\.\d{3}/, '/') === `${stem}/${extension}`;
     const backupsNewestFirst = (await disk.list(folder)).filter(isBackup).reverse();
     for (const [index, name] of backupsNewestFirst.entries()) {
-      const isExpired = ageMsMax > 0 && name < backupNameAt(this.#rotatedMs - ageMsMax);
+      const isExpired = ageMsMax > 0 && name < backupNameAt(this.#rotatedAtMs - ageMsMax);
       if (isExpired || (backupsMax > 0 && index >= backupsMax)) await disk.remove(`${folder}${name}`);
     }
   }

@@ -95,10 +95,10 @@ export class Authorizer {
   /**
    * Returns the rules of a role, or undefined if it does not exist. `namespace` is ignored for a ClusterRole.
    */
-  rulesOf(
+  rulesOfRole(
     ref: { readonly kind: string; readonly name: string },
     namespace: string,
   ): readonly PolicyRule[] | undefined {
-    return this.#rbac.role(ref, namespace);
+    return this.#rbac.roleRules(ref, namespace);
   }
 }

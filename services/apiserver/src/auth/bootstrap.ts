@@ -22,8 +22,8 @@ import { parseRule, type RoleTable, writesEvents } from './roles/rules.js';
  * (objects/reconcile-rbac.ts). No component of kubelab is cluster-admin.
  */
 
-const rbac = 'rbac.authorization.k8s.io';
-const aggregateTo = (role: string) => ({ [`${rbac}/aggregate-to-${role}`]: 'true' });
+const rbacGroup = 'rbac.authorization.k8s.io';
+const aggregateTo = (role: string) => ({ [`${rbacGroup}/aggregate-to-${role}`]: 'true' });
 
 function bootstrapMetadata(name: string, labels: Readonly<Record<string, string>> = {}) {
   return {
@@ -39,7 +39,7 @@ function buildClusterRole(
   labels: Readonly<Record<string, string>> = {},
 ): ClusterRole {
   return {
-    apiVersion: `${rbac}/v1`,
+    apiVersion: `${rbacGroup}/v1`,
     kind: 'ClusterRole',
     metadata: bootstrapMetadata(name, labels),
     rules: [...rules],
@@ -323,7 +323,7 @@ function subjectOf(text: string): Subject {
   const name = text.slice(kind.length + 1);
   return kind === 'ServiceAccount'
     ? { kind, name, namespace: 'kube-system' }
-    : { kind, name, apiGroup: rbac };
+    : { kind, name, apiGroup: rbacGroup };
 }
 
 export function bootstrapBindings(cluster: Versioned): ClusterRoleBinding[] {
@@ -332,10 +332,10 @@ export function bootstrapBindings(cluster: Versioned): ClusterRoleBinding[] {
     const subjects = isController ? [name.replace(controllerPrefix, 'ServiceAccount:')] : subjectsByRole[name];
     if (subjects === undefined) return [];
     return {
-      apiVersion: `${rbac}/v1`,
+      apiVersion: `${rbacGroup}/v1`,
       kind: 'ClusterRoleBinding',
       metadata: bootstrapMetadata(name),
-      roleRef: { apiGroup: rbac, kind: 'ClusterRole', name },
+      roleRef: { apiGroup: rbacGroup, kind: 'ClusterRole', name },
       ...(subjects.length === 0 ? {} : { subjects: subjects.map(subjectOf) }),
     };
   });
@@ -344,7 +344,7 @@ export function bootstrapBindings(cluster: Versioned): ClusterRoleBinding[] {
 export const bootstrapNamespaceRoles: readonly Role[] = Object.entries(namespaceRoles).flatMap(
   ([namespace, table]) =>
     Object.entries(table).map(([name, ruleLines]) => ({
-      apiVersion: `${rbac}/v1`,
+      apiVersion: `${rbacGroup}/v1`,
       kind: 'Role',
       metadata: { ...bootstrapMetadata(name), namespace },
       rules: ruleLines.map(parseRule),
@@ -355,10 +355,10 @@ export const bootstrapNamespaceBindings: readonly RoleBinding[] = Object.entries
   namespaceRoleBindings,
 ).flatMap(([namespace, rows]) =>
   rows.map(([name, role, subjects]) => ({
-    apiVersion: `${rbac}/v1`,
+    apiVersion: `${rbacGroup}/v1`,
     kind: 'RoleBinding',
     metadata: { ...bootstrapMetadata(name), namespace },
-    roleRef: { apiGroup: rbac, kind: 'Role', name: role },
+    roleRef: { apiGroup: rbacGroup, kind: 'Role', name: role },
     subjects: subjects.map(subjectOf),
   })),
 );

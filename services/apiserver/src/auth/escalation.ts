@@ -76,7 +76,7 @@ function checkBinding(
     name: roleRef.name,
   };
   if (authorizer.allows(user, attributes)) return;
-  const requestedRules = authorizer.rulesOf(roleRef, kind === roleBindingKind ? namespace : '');
+  const requestedRules = authorizer.rulesOfRole(roleRef, kind === roleBindingKind ? namespace : '');
   if (requestedRules === undefined) throw statusErrors.notFound(kind, roleRef.name);
   assertHeld(authorizer.rulesFor(user, namespace), requestedRules, { user, kind, name });
 }
@@ -88,7 +88,7 @@ function assertHeld(
 ): void {
   const missingRules = uncovered(heldRules, requestedRules);
   if (missingRules.length === 0) return;
-  const who = `user ${JSON.stringify(user.name)} (groups=${quoted(user.groups)})`;
+  const who = `user ${JSON.stringify(user.name)} (groups=${goListText(user.groups)})`;
   const lines = [...new Set(compactRules(missingRules).map(ruleText))].sort();
   throw statusErrors.forbidden(
     kind,
@@ -113,7 +113,7 @@ function splitRule(rule: PolicyRule): PolicyRule[] {
     rule.verbs.map((verb): PolicyRule => ({ nonResourceURLs: [url], verbs: [verb] })),
   );
   const resourceNames = (rule.resourceNames ?? []).length === 0 ? [undefined] : (rule.resourceNames ?? []);
-  const resources = (rule.apiGroups ?? []).flatMap((group) =>
+  const resourceRules = (rule.apiGroups ?? []).flatMap((group) =>
     (rule.resources ?? []).flatMap((resource) =>
       rule.verbs.flatMap((verb) =>
         resourceNames.map((name): PolicyRule => {
@@ -123,7 +123,7 @@ function splitRule(rule: PolicyRule): PolicyRule[] {
       ),
     ),
   );
-  return [...urlRules, ...resources];
+  return [...urlRules, ...resourceRules];
 }
 
 function covers(heldRule: PolicyRule, neededRule: PolicyRule): boolean {
@@ -140,10 +140,10 @@ function covers(heldRule: PolicyRule, neededRule: PolicyRule): boolean {
   const namesMatch = resourceNames.length === 0 || neededRule.resourceNames?.every((name) => resourceNames.includes(name)) === true;
   const [resource = ''] = neededRule.resources ?? [];
   const subresource = resource.split('/')[1];
-  const resourceFits =
+  const resourceMatches =
     within(heldRule.resources, neededRule.resources) ||
     (subresource !== undefined && heldRule.resources?.includes(`*/${subresource}`) === true);
-  return namesMatch && resourceFits && within(heldRule.apiGroups, neededRule.apiGroups);
+  return namesMatch && resourceMatches && within(heldRule.apiGroups, neededRule.apiGroups);
 }
 
 /** Joins rules that differ only in their verb. */
@@ -168,12 +168,12 @@ function ruleText(rule: PolicyRule): string {
     ['Verbs', rule.verbs],
   ] as const;
   const fieldTexts = parts.flatMap(([name, values]) =>
-    values === undefined ? [] : [`${name}:${quoted(values)}`],
+    values === undefined ? [] : [`${name}:${goListText(values)}`],
   );
   return `{${fieldTexts.join(', ')}}`;
 }
 
 /** Formats a list like Go: `["" "apps"]`. */
-function quoted(values: readonly string[]): string {
+function goListText(values: readonly string[]): string {
   return `[${values.map((value) => JSON.stringify(value)).join(' ')}]`;
 }

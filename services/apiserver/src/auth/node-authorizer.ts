@@ -3,11 +3,11 @@ import { type Attributes, type Decision, noOpinion, type ResourceAttributes } fr
 import type { NodeGraph, Vertex } from './node-graph.js';
 import { ruleAllows } from './rbac.js';
 import { nodeRules } from './roles/cluster-roles.js';
-import { readsTrustBundles } from './roles/feature-roles.js';
+import { readTrustBundlesRule } from './roles/feature-roles.js';
 import { parseRule } from './roles/rules.js';
 
 const userPrefix = 'system:node:';
-const rules = [...nodeRules, readsTrustBundles].map(parseRule);
+const staticRules = [...nodeRules, readTrustBundlesRule].map(parseRule);
 const allowDecision: Decision = { allowed: true, reason: '' };
 const abstain = (reason: string): Decision => ({ allowed: false, reason });
 const leaseNamespace = 'kube-node-lease';
@@ -39,7 +39,7 @@ export class NodeAuthorizer {
     if (nodeName === undefined) return noOpinion;
     if (nodeName === '') return abstain(`unknown node for user "${user.name}"`);
     const decision = 'path' in attributes ? undefined : this.#decidePerNode(nodeName, attributes);
-    return decision ?? (rules.some((rule) => ruleAllows(rule, attributes)) ? allowDecision : noOpinion);
+    return decision ?? (staticRules.some((rule) => ruleAllows(rule, attributes)) ? allowDecision : noOpinion);
   }
 
   /** Decides about resources for which permissions differ between nodes. Returns undefined for others. */

@@ -61,7 +61,7 @@ export class Rbac {
   /**
    * Returns the rules of a role, or undefined if it does not exist. `namespace` is ignored for a ClusterRole.
    */
-  role(
+  roleRules(
     ref: { readonly kind: string; readonly name: string },
     namespace: string,
   ): readonly PolicyRule[] | undefined {
@@ -84,7 +84,7 @@ export class Rbac {
   }
 
   #rulesOf({ roleRef, metadata }: ClusterRoleBinding, errors: string[]): readonly PolicyRule[] {
-    const rules = this.role(roleRef, metadata.namespace ?? '');
+    const rules = this.roleRules(roleRef, metadata.namespace ?? '');
     if (rules !== undefined) return rules;
     const kind = roleRef.kind === 'ClusterRole' ? 'clusterrole' : 'role';
     errors.push(`${kind}.rbac.authorization.k8s.io "${roleRef.name}" not found`);
@@ -167,11 +167,11 @@ export function ruleAllows(rule: PolicyRule, attributes: Attributes): boolean {
     );
   const { group, resource, subresource, name } = attributes;
   const resourcePath = subresource === '' ? resource : `${resource}/${subresource}`;
-  const resourceFits =
+  const resourceMatches =
     includesOrWildcard(rule.resources, resourcePath) ||
     (subresource !== '' && rule.resources?.includes(`*/${subresource}`) === true);
   const nameMatches = (rule.resourceNames ?? []).length === 0 || rule.resourceNames?.includes(name) === true;
-  return includesOrWildcard(rule.apiGroups, group) && resourceFits && nameMatches;
+  return includesOrWildcard(rule.apiGroups, group) && resourceMatches && nameMatches;
 }
 
 function includesOrWildcard(list: readonly string[] | undefined, value: string): boolean {

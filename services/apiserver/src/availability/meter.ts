@@ -5,7 +5,7 @@ import { slowRequests } from './slow-requests.js';
 import { Stall } from './stall.js';
 
 /** An idle apiserver probes etcd with a read after this time. */
-const quietMs = 2_000;
+const idleProbeMs = 2_000;
 /** While requests wait, a probe starts this often, or half as often once they have waited for `longStallMs`. */
 const probeEveryMs = 200;
 const longStallMs = 10_000;
@@ -135,7 +135,7 @@ export class AvailabilityMeter {
     const nowMs = this.#telemetry.tracer.nowMs();
     this.#recordStalls(nowMs);
     const sinceMs = this.#writeStall.sinceMs ?? this.#readStall.sinceMs;
-    const dueAtMs = sinceMs === undefined ? this.#readStall.succeededMs + quietMs : sinceMs + probeEveryMs;
+    const dueAtMs = sinceMs === undefined ? this.#readStall.succeededMs + idleProbeMs : sinceMs + probeEveryMs;
     const isDue = this.#writeStall.needsProbe || dueAtMs <= nowMs + 1;
     if (isDue) void this.#probe();
     const pauseMs = nowMs - (sinceMs ?? nowMs) > longStallMs ? 2 * probeEveryMs : probeEveryMs;

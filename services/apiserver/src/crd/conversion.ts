@@ -64,13 +64,13 @@ export function webhookConverter(
     const results: KubeObject[] = [];
     for (const batch of splitIntoBatches(sent)) {
       const errorPrefix = `conversion webhook for ${batch[0]?.apiVersion}, Kind=${batch[0]?.kind}`;
-      const received = await convertBatch(batch, apiVersion).catch((error: unknown) => {
+      const returnedObjects = await convertBatch(batch, apiVersion).catch((error: unknown) => {
         throw conversionError(`${errorPrefix} failed: ${messageOf(error)}`);
       });
-      if (received.length !== batch.length)
-        throw conversionError(`${errorPrefix} returned ${received.length} objects, expected ${batch.length}`);
+      if (returnedObjects.length !== batch.length)
+        throw conversionError(`${errorPrefix} returned ${returnedObjects.length} objects, expected ${batch.length}`);
       for (const [index, object] of batch.entries())
-        results.push(validateConverted(object, received[index], { apiVersion, errorPrefix: errorPrefix, index }));
+        results.push(validateConverted(object, returnedObjects[index], { apiVersion, errorPrefix: errorPrefix, index }));
     }
     for (const object of results) prune(schemas.get(apiVersion) ?? {}, object, true);
     return results;
@@ -126,11 +126,11 @@ function parseConvertedObjects(text: string, { uid, version }: { uid: string; ve
  */
 function validateConverted(
   original: KubeObject,
-  received: unknown,
+  returnedObject: unknown,
   { apiVersion, errorPrefix, index }: { readonly apiVersion: string; readonly errorPrefix: string; readonly index: number },
 ): KubeObject {
   const invalidError = (subject: string, why: string) => conversionError(`${errorPrefix} returned invalid ${subject}: ${why}`);
-  const object = isObject(received) ? received : {};
+  const object = isObject(returnedObject) ? returnedObject : {};
   if (object.apiVersion !== apiVersion)
     throw invalidError(
       `object at index ${index}`,
@@ -151,16 +151,16 @@ function validateConverted(
     if (was !== returnedValue) throw invalidError('object', `must have the same ${label}: ${was} != ${String(returnedValue)}`);
   }
   const { labels: _labels, annotations: _annotations, ...fixedMetadata } = original.metadata;
-  const restored: KubeObject = { ...object, apiVersion, kind: original.kind, metadata: { ...fixedMetadata } };
+  const restoredObject: KubeObject = { ...object, apiVersion, kind: original.kind, metadata: { ...fixedMetadata } };
   for (const field of ['labels', 'annotations'] as const) {
     const returnedMap = metadata[field];
     if (returnedMap === undefined || returnedMap === null) continue;
     const why = metadataProblem(field, returnedMap, original);
     if (why !== undefined) throw invalidError('metadata', why);
-    restored.metadata[field] = returnedMap as Record<string, string>;
+    restoredObject.metadata[field] = returnedMap as Record<string, string>;
   }
-  if (!isKubeObject(restored)) throw invalidError('object', 'it has no apiVersion, kind or metadata');
-  return restored;
+  if (!isKubeObject(restoredObject)) throw invalidError('object', 'it has no apiVersion, kind or metadata');
+  return restoredObject;
 }
 
 function metadataProblem(

@@ -139,13 +139,13 @@ function buildCustomKind(
     applyDefaults: (object, options) => applySchemaDefaults(schema, object, options),
     validate: (object, old, { subresource, warn }) => {
       const isStatus = subresource === 'status';
-      const repeated = listTypeErrors(schema, object, '');
+      const duplicateErrors = listTypeErrors(schema, object, '');
       const errors = [
         ...schemaValueErrors(isStatus ? statusSchema : schema, object, old),
         ...(scale === undefined ? [] : scaleErrors(scale, object, isStatus)),
         ...(isStatus || !hasEmbeddedResources ? [] : embeddedErrors(schema, object, '')),
         // If the old object already had a duplicate list item, duplicates are accepted in all lists.
-        ...(repeated.length > 0 && listTypeErrors(schema, old, '').length > 0 ? [] : repeated),
+        ...(duplicateErrors.length > 0 && listTypeErrors(schema, old, '').length > 0 ? [] : duplicateErrors),
       ];
       // Rules are compiled lazily, on the first validation, so that listing kinds does not need them.
       rules ??= timeRules('compilation', () => compileRules(schema, ''));

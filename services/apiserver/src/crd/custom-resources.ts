@@ -70,7 +70,7 @@ export class CustomResources {
   /** Resolves once the definitions have been read. */
   readonly #synced: Promise<void>;
   #unfollow = () => {};
-  readonly #reconciling = new Set<string>();
+  readonly #reconcilingNames = new Set<string>();
   /** CRDs that have not been reconciled since the last change. */
   readonly #dirtyNames = new Set<string>();
 
@@ -196,7 +196,7 @@ export class CustomResources {
       }
       void this.#reconcile(name);
     }
-    if (changed) this.#publish();
+    if (changed) this.#rebuildIndexes();
   }
 
   #serve(definition: CustomResourceDefinition): ServedCrd {
@@ -216,7 +216,7 @@ export class CustomResources {
     }
   }
 
-  #publish(): void {
+  #rebuildIndexes(): void {
     const served = [...this.#servedCrds.values()].flatMap(({ versions }) =>
       versions.filter(({ version }) => version.served),
     );
@@ -260,8 +260,8 @@ export class CustomResources {
    */
   async #reconcile(name: string): Promise<void> {
     this.#dirtyNames.add(name);
-    if (this.#reconciling.has(name)) return;
-    this.#reconciling.add(name);
+    if (this.#reconcilingNames.has(name)) return;
+    this.#reconcilingNames.add(name);
     try {
       while (!this.#stopped && this.#dirtyNames.delete(name)) {
         if (await this.#tryReconcile(name)) continue;
@@ -269,7 +269,7 @@ export class CustomResources {
         await this.#world.timers.sleep(retryMs);
       }
     } finally {
-      this.#reconciling.delete(name);
+      this.#reconcilingNames.delete(name);
     }
   }
 

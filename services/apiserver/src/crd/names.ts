@@ -23,7 +23,7 @@ export function decideNames(
   const requestedNames = definition.spec?.names ?? { kind: '', plural: '' };
   const group = definition.spec?.group;
   const competingCrds = allDefinitions.filter(
-    (rival) => rival.spec?.group === group && rival.metadata.name !== definition.metadata.name,
+    (competitor) => competitor.spec?.group === group && competitor.metadata.name !== definition.metadata.name,
   );
   const taken = takenNames(definition, competingCrds);
   const conflicts: { readonly reason: string; readonly message: string }[] = [];
@@ -105,10 +105,10 @@ function takenNames(
 ) {
   const taken = (selectNames: (names: Names) => (string | undefined)[]) => {
     const acceptedNames = selectNames(definition.status?.acceptedNames);
-    const heldNames = competingCrds.flatMap((rival) => {
-      const competitorNames = selectNames(rival.status?.acceptedNames);
-      if (!hasPrecedence(rival, definition)) return competitorNames.filter((name) => !acceptedNames.includes(name));
-      return rival.status?.conditions?.length ? competitorNames : selectNames(rival.spec.names);
+    const heldNames = competingCrds.flatMap((competitor) => {
+      const competitorNames = selectNames(competitor.status?.acceptedNames);
+      if (!hasPrecedence(competitor, definition)) return competitorNames.filter((name) => !acceptedNames.includes(name));
+      return competitor.status?.conditions?.length ? competitorNames : selectNames(competitor.spec.names);
     });
     return new Set(heldNames.flatMap((name) => name || []));
   };

@@ -11,7 +11,7 @@ import {
 } from '@kubelab/api';
 import type { Document, SwaggerPart } from '../openapi/contract.js';
 import { assembleV3Document, makeDocument, swaggerPartOf } from '../openapi/documents.js';
-import { collectSchemas, gvkOf, reference } from '../openapi/schemas.js';
+import { collectSchemas, gvkOf, schemaRef } from '../openapi/schemas.js';
 import { openApiName, type ServedVersion } from './custom-kind.js';
 
 const objectMetaSchema = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';
@@ -55,24 +55,24 @@ export function buildCustomSwagger(served: readonly ServedVersion[]): SwaggerPar
   const definitions: Record<string, unknown> = {};
   const kinds = served.map(({ kind, schema }): KindInfo => {
     const name = openApiName(kind.group, kind.version, kind.kind);
-    const plain = toV2Schema(schema);
-    const properties = isObject(plain.properties) ? plain.properties : {};
-    const metadata = { ...reference('v2', objectMetaSchema), description: metadataDescription };
+    const v2Schema = toV2Schema(schema);
+    const properties = isObject(v2Schema.properties) ? v2Schema.properties : {};
+    const metadata = { ...schemaRef('v2', objectMetaSchema), description: metadataDescription };
     const baseSchema = { type: 'object', 'x-kubernetes-group-version-kind': [gvkOf(kind)] };
     // If properties were listed, clients would reject all other fields.
     definitions[name] = preservesUnknown(schema)
       ? baseSchema
-      : { ...plain, ...baseSchema, properties: { ...properties, apiVersion, kind: kindField, metadata } };
+      : { ...v2Schema, ...baseSchema, properties: { ...properties, apiVersion, kind: kindField, metadata } };
     const items = {
       type: 'array',
-      items: reference('v2', name),
+      items: schemaRef('v2', name),
       description: `Every ${kind.kind} that was found.`,
     };
     definitions[`${name}List`] = {
       type: 'object',
       required: ['items'],
       description: `A list of ${kind.kind}.`,
-      properties: { apiVersion, kind: kindField, metadata: reference('v2', listMetaSchema), items },
+      properties: { apiVersion, kind: kindField, metadata: schemaRef('v2', listMetaSchema), items },
       'x-kubernetes-group-version-kind': [{ ...gvkOf(kind), kind: kind.listKind }],
     };
     return { ...kind, schema: name };
@@ -109,13 +109,13 @@ function toV2Schema(schema: Schema): Record<string, unknown> {
   };
 }
 
-function ref(name: string): object {
+function v3Reference(name: string): object {
   return { allOf: [{ $ref: `#/components/schemas/${name}` }] };
 }
 
 function resourceSchema(schema: Schema, kind: KindInfo): object {
   const metadata = {
-    ...ref(objectMetaSchema),
+    ...v3Reference(objectMetaSchema),
     description: metadataDescription,
   };
   return {
@@ -133,8 +133,8 @@ function listSchema(name: string, kind: KindInfo): object {
     properties: {
       apiVersion,
       kind: kindField,
-      metadata: ref(listMetaSchema),
-      items: { type: 'array', items: ref(name), description: `Every ${kind.kind} that was found.` },
+      metadata: v3Reference(listMetaSchema),
+      items: { type: 'array', items: v3Reference(name), description: `Every ${kind.kind} that was found.` },
     },
     'x-kubernetes-group-version-kind': [{ ...gvkOf(kind), kind: kind.listKind }],
   };

@@ -3,8 +3,8 @@
  * (https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definition-versioning/#version-priority).
  */
 export function compareVersions(a: string, b: string): number {
-  const left = parse(a);
-  const right = parse(b);
+  const left = parseVersion(a);
+  const right = parseVersion(b);
   if (left === undefined || right === undefined) {
     if (left !== undefined) return -1;
     if (right !== undefined) return 1;
@@ -13,7 +13,7 @@ export function compareVersions(a: string, b: string): number {
   return left.stability - right.stability || right.major - left.major || right.minor - left.minor;
 }
 
-function parse(text: string): { stability: number; major: number; minor: number } | undefined {
+function parseVersion(text: string): { stability: number; major: number; minor: number } | undefined {
   const match = /^v(\d+)(?:(alpha|beta)(\d+))?$/.exec(text);
   if (match === null) return undefined;
   const [, major, stage, minor] = match;

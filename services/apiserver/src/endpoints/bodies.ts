@@ -58,7 +58,7 @@ function unrecognized({ call, kind }: BodyRequest, why: string): ApiError {
 }
 
 /** `makeError` makes the error for a body that is not valid JSON. */
-function parseOrRefuse(call: ApiCall, makeError: (why: string) => ApiError): ParsedBody {
+function parseOrThrow(call: ApiCall, makeError: (why: string) => ApiError): ParsedBody {
   try {
     return parseBody(call);
   } catch (error) {
@@ -82,7 +82,7 @@ function checkCustomType(request: BodyRequest, value: unknown): void {
 export function decodeBody(request: BodyRequest): KubeObject {
   const { call, kind, scope } = request;
   assertBodyType(call, kind);
-  const { value, duplicates } = parseOrRefuse(call, (why) =>
+  const { value, duplicates } = parseOrThrow(call, (why) =>
     unrecognized(request, `couldn't get version/kind; json parse error: ${why}`),
   );
   checkCustomType(request, value);
@@ -99,19 +99,19 @@ export function decodeBody(request: BodyRequest): KubeObject {
   return object;
 }
 
-/** `parent` is the kind of the object, if the patch is for a subresource with another kind. */
-export function readPatch(request: BodyRequest, parent = request.kind): Patch {
+/** `parentKind` is the kind of the object, if the patch is for a subresource with another kind. */
+export function readPatch(request: BodyRequest, parentKind = request.kind): Patch {
   const { call, kind, scope } = request;
   const type = Object.entries(patchTypes).find(([name]) => name === contentTypeOf(call))?.[1];
   // Strategic merge patches exist for built-in kinds only, whose Go types define the merge strategies.
   const supported = Object.keys(patchTypes).filter(
-    (name) => parent.custom === undefined || !name.includes('strategic'),
+    (name) => parentKind.custom === undefined || !name.includes('strategic'),
   );
-  if (type === undefined && parent.custom === undefined)
+  if (type === undefined && parentKind.custom === undefined)
     throw apiError('UnsupportedMediaType', '415: Unsupported Media Type', { details: {} });
-  if (type === undefined || (type === 'strategic' && parent.custom !== undefined))
+  if (type === undefined || (type === 'strategic' && parentKind.custom !== undefined))
     throw statusErrors.unsupportedMediaType(supported);
-  const { value, duplicates } = parseOrRefuse(call, (why) =>
+  const { value, duplicates } = parseOrThrow(call, (why) =>
     statusErrors.badRequest(`error decoding patch: ${why}`),
   );
   if (type === 'apply') {

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { groupVersionOf, type KindInfo, type SubresourceInfo } from '@kubelab/api';
 import type { ApiCall, ApiReply } from '../request/contract.js';
 import type { GroupVersion } from '../request/group-version.js';
-import { jsonForm, preferences, reply, taggedReply } from './negotiate.js';
+import { jsonForm, parseAccept, reply, taggedReply } from './negotiate.js';
 
 /** A group and version of an extension server. Requests for its own list of resources go to that server. */
 export interface RemoteVersion {
@@ -27,14 +27,14 @@ export function serveDiscovery(call: ApiCall, path: string, servedVersions: read
   const [root, group, version, ...rest] = parts;
   if (rest.length > 0 || (root !== 'api' && root !== 'apis')) return undefined;
   if (group === undefined) return topLevel(call, root, servedVersions);
-  if (root === 'api') return version === undefined ? resourceList(call, servedVersions, '', group) : undefined;
-  return version === undefined ? groupReply(call, group, servedVersions) : resourceList(call, servedVersions, group, version);
+  if (root === 'api') return version === undefined ? resourceListReply(call, servedVersions, '', group) : undefined;
+  return version === undefined ? groupReply(call, group, servedVersions) : resourceListReply(call, servedVersions, group, version);
 }
 
 function topLevel(call: ApiCall, root: 'api' | 'apis', servedVersions: readonly ServedVersion[]): ApiReply {
-  const requested = preferences(call.headers.accept).map(({ parameters }) => parameters);
+  const acceptParameters = parseAccept(call.headers.accept).map(({ parameters }) => parameters);
   const requestedVersion = aggregatedVersions.find((version) =>
-    requested.some(
+    acceptParameters.some(
       ({ g, v, as }) => g === 'apidiscovery.k8s.io' && v === version && as === 'APIGroupDiscoveryList',
     ),
   );
@@ -61,7 +61,7 @@ function groupReply(call: ApiCall, group: string, servedVersions: readonly Serve
   return reply(call, 200, { kind: 'APIGroup', apiVersion: 'v1', ...buildApiGroup(group, servedVersions) }, jsonForm);
 }
 
-function resourceList(
+function resourceListReply(
   call: ApiCall,
   servedVersions: readonly ServedVersion[],
   group: string,
@@ -71,8 +71,8 @@ function resourceList(
   if (servedVersion === undefined || !('kinds' in servedVersion)) return undefined;
   const groupVersion = groupVersionOf(servedVersion);
   const resources = sortKinds(servedVersion.kinds).flatMap((kind) => [
-    plainResource(kind),
-    ...kind.subresources.map((sub) => plainSubresource(kind, sub)),
+    apiResourceOf(kind),
+    ...kind.subresources.map((sub) => apiSubresourceOf(kind, sub)),
   ]);
   const apiVersion = group === '' ? undefined : 'v1';
   return reply(call, 200, { kind: 'APIResourceList', apiVersion, groupVersion, resources }, jsonForm);
@@ -92,7 +92,7 @@ function compareBy<T>(textOf: (value: T) => string): (a: T, b: T) => number {
   return (a, b) => (textOf(a) < textOf(b) ? -1 : 1);
 }
 
-function plainResource(kind: KindInfo) {
+function apiResourceOf(kind: KindInfo) {
   return {
     name: kind.resource,
     singularName: kind.singular,
@@ -115,7 +115,7 @@ function storageVersionHash(kind: KindInfo): string {
   return hash.subarray(0, 8).toString('base64');
 }
 
-function plainSubresource(kind: KindInfo, sub: SubresourceInfo) {
+function apiSubresourceOf(kind: KindInfo, sub: SubresourceInfo) {
   return {
     name: `${kind.resource}/${sub.name}`,
     singularName: '',

@@ -5,7 +5,7 @@ import type { StreamChunk } from '../request/contract.js';
  * Maximum of events that wait for one watcher. If a watcher falls behind further, its watch ends with 410 and
  * it must start a new one. Other watchers are not affected.
  */
-export const queueMax = 10_000;
+export const queuedEventsMax = 10_000;
 export const queueBytesMax = 64 * 2 ** 20;
 
 interface QueuedEvent extends StreamChunk {
@@ -40,7 +40,7 @@ export class EventQueue {
     this.#items.push(event);
     this.#queuedBytes += bytes.byteLength;
     this.#wake?.();
-    if (this.#items.length <= queueMax && this.#queuedBytes <= queueBytesMax) return;
+    if (this.#items.length <= queuedEventsMax && this.#queuedBytes <= queueBytesMax) return;
     this.#items = [];
     this.#queuedBytes = 0;
     this.onOverflow();

@@ -2,11 +2,11 @@ import { groupVersionOf, jsonText, type KindInfo, parseExact, withNulls, yamlTex
 import { partialMetadata } from '../printers/partial.js';
 import { tableHead, tableRow } from '../printers/table.js';
 import type { ApiCall, ApiReply, StreamChunk } from '../request/contract.js';
-import { Pace } from '../storage/pace.js';
+import { TimeSlice } from '../storage/pace.js';
 import type { StoredObject } from '../storage/stored-object.js';
-import { type ListContext, pieceBytes } from './list-context.js';
+import { type ListContext, listChunkBytes } from './list-context.js';
 import { includeObjectOf, jsonForm, protobufType, wantsPretty } from './negotiate.js';
-import { protobufList } from './protobuf-list.js';
+import { protobufListReply } from './protobuf-list.js';
 
 const encoder = new TextEncoder();
 const comma = encoder.encode(',');
@@ -51,10 +51,10 @@ function encodeWhole(writer: Writer, page: readonly StoredObject[]): Buffer {
 }
 
 async function encodeList(context: ListContext, page: readonly StoredObject[]): Promise<ApiReply> {
-  if (context.form.type === protobufType) return protobufList(context, page);
+  if (context.form.type === protobufType) return protobufListReply(context, page);
   const headers = { 'content-type': context.form.type };
   const writer = writerFor(context, page.length === 0);
-  if (bytesOf(page) > pieceBytes)
+  if (bytesOf(page) > listChunkBytes)
     return { code: 200, headers, body: encodeChunks(writer, page, context), finite: true };
   return { code: 200, headers, body: new Uint8Array(encodeWhole(writer, page)) };
 }
@@ -67,19 +67,19 @@ async function* encodeChunks(
   let bufferedParts: Uint8Array[] = [encoder.encode(writer.head)];
   let size = 0;
   // Forms that take long to encode (YAML, tables) are sent in smaller pieces.
-  const pace = new Pace(context);
+  const timeSlice = new TimeSlice(context);
   // Yield before the first piece too, because many lists may arrive at the same time.
-  await pace.pause();
+  await timeSlice.pause();
   for (const [at, stored] of page.entries()) {
     for (const bytes of writer.item(stored, at === 0)) {
       bufferedParts.push(bytes);
       size += bytes.byteLength;
     }
-    if (size < pieceBytes && !pace.isUsedUp) continue;
+    if (size < listChunkBytes && !timeSlice.isUsedUp) continue;
     yield { bytes: Buffer.concat(bufferedParts), trace: undefined };
     bufferedParts = [];
     size = 0;
-    await pace.pause();
+    await timeSlice.pause();
   }
   bufferedParts.push(encoder.encode(writer.tail));
   yield { bytes: Buffer.concat(bufferedParts), trace: undefined };

@@ -4,7 +4,7 @@ import type { EventLoop } from '../storage/pace.js';
 import type { AcceptedForm } from './negotiate.js';
 
 /** Longer lists are streamed in chunks of this size. The apiserver serves other requests between chunks. */
-export const pieceBytes = 128 * 1024;
+export const listChunkBytes = 128 * 1024;
 
 /** The inputs for encoding a list response (list-body.ts, protobuf-list.ts). */
 export interface ListContext extends EventLoop {

@@ -129,7 +129,7 @@ export function decodeContinue(kind: KindInfo, namespace: string, text: string):
     statusErrors.badRequest(`invalid continue token: continue key is not valid${why}`);
   const wrongAt = text.search(text.length % 4 === 1 ? /[^\w-]|.$/ : /[^\w-]/);
   if (wrongAt >= 0) throw invalidTokenError(`: illegal base64 data at input byte ${wrongAt}`);
-  const token = parsedToken(text);
+  const token = parseToken(text);
   if (token === undefined) throw invalidTokenError('');
   const { v, rv, start } = token;
   if (v !== tokenVersion) throw invalidTokenError(': server does not recognize this encoded version');
@@ -140,7 +140,7 @@ export function decodeContinue(kind: KindInfo, namespace: string, text: string):
   return { revision: rv < 0 ? undefined : rv, after: `${prefixOf(kind, namespace)}${start}` };
 }
 
-function parsedToken(text: string): { v?: unknown; rv?: unknown; start?: unknown } | undefined {
+function parseToken(text: string): { v?: unknown; rv?: unknown; start?: unknown } | undefined {
   try {
     const value: unknown = JSON.parse(Buffer.from(text, 'base64url').toString());
     return typeof value === 'object' && value !== null ? value : undefined;

@@ -11,7 +11,7 @@ import {
 } from '@kubelab/api';
 import type { ApiCall, ApiReply } from '../request/contract.js';
 import { collectionPrefixText } from '../storage/keys.js';
-import { type EventLoop, Pace } from '../storage/pace.js';
+import { type EventLoop, TimeSlice } from '../storage/pace.js';
 import type { Listing, Storage } from '../storage/storage.js';
 import type { StoredObject } from '../storage/stored-object.js';
 import type { WatchCache } from '../storage/watch-cache.js';
@@ -147,7 +147,7 @@ async function readListing(
   if (resourceVersion === undefined && namespace !== '' && cache.failsToConvert())
     return storePage(request, { after: '', revision: await storage.currentRevision(), limit }, selects);
   if (resourceVersion === undefined) await storage.consistentCache(kind, call.signal);
-  else if (!allowsStale(options, 'list')) return pageAtRevision(request, resourceVersion, limit, selects);
+  else if (!allowsStale(options, 'list')) return readPageAtRevision(request, resourceVersion, limit, selects);
   else await cache.waitFor(resourceVersion, call.signal);
   const page = { after: '', limit: resourceVersion === 0 ? 0 : limit };
   const revision = request.stale?.staleRevision(cache);
@@ -162,11 +162,11 @@ async function readCachePage(
 ): Promise<Listing> {
   const cache = storage.cache(kind);
   const { undecodable, revision } = cache;
-  const pace = new Pace(pacingContext(storage));
+  const timeSlice = new TimeSlice(pacingContext(storage));
   const selectedObjects: StoredObject[] = [];
   for (const stored of cache.page(namespace, after)) {
     if (selects(stored)) selectedObjects.push(stored);
-    if (pace.isUsedUp) await pace.pause();
+    if (timeSlice.isUsedUp) await timeSlice.pause();
   }
   const lastOnPage = selectedObjects[limit - 1];
   if (limit === 0 || lastOnPage === undefined || selectedObjects.length <= limit)
@@ -175,7 +175,7 @@ async function readCachePage(
   return { objects: selectedObjects.slice(0, limit), undecodable, revision, remaining };
 }
 
-async function pageAtRevision(
+async function readPageAtRevision(
   request: ListRequest,
   revision: number,
   limit: number,

@@ -53,7 +53,7 @@ export interface AcceptedForm {
  */
 export function negotiateForm(accept: string | undefined, kind?: KindInfo, hasTable = true): AcceptedForm {
   if (accept === jsonType) return jsonForm;
-  const acceptedRanges = preferences(accept);
+  const acceptedRanges = parseAccept(accept);
   if (acceptedRanges.length === 0) return jsonForm;
   for (const { type, parameters } of acceptedRanges) {
     const { as = '', v = 'v1', g } = parameters;
@@ -110,20 +110,20 @@ interface Preference {
 }
 
 /** Parses an Accept header and sorts it by quality. */
-export function preferences(accept = ''): Preference[] {
+export function parseAccept(accept = ''): Preference[] {
   return accept
     .split(',')
     .map((range) => range.trim())
     .filter((range) => range !== '')
-    .map(parsedPreference)
+    .map(parsePreference)
     .filter(({ quality }) => quality > 0)
     .sort((a, b) => b.quality - a.quality);
 }
 
-function parsedPreference(text: string): Preference {
-  const [type = '', ...parameters] = text.split(';').map((part) => part.trim());
+function parsePreference(text: string): Preference {
+  const [type = '', ...parameterTexts] = text.split(';').map((part) => part.trim());
   const values = Object.fromEntries(
-    parameters.map((parameter) => {
+    parameterTexts.map((parameter) => {
       const [name = '', value = ''] = parameter.split('=', 2);
       return [name.trim(), value.trim()] as const;
     }),

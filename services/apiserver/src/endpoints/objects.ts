@@ -101,21 +101,21 @@ export async function updateObject(request: ObjectCall): Promise<ApiReply> {
   const { scope, apiObjects } = request;
   const sent = decodeBody(request);
   checkNameMatchesUrl(request, sent);
-  const { object, created } = await apiObjects.update(scope, ref(request), sent, aspectOf(request));
+  const { object, created } = await apiObjects.update(scope, objectRefOf(request), sent, aspectOf(request));
   return objectReply(request, created ? 201 : 200, object);
 }
 
 export async function patchObject(request: ObjectCall): Promise<ApiReply> {
   const { scope, apiObjects } = request;
   const patch = readPatch(request);
-  const { object, created } = await apiObjects.patch(scope, ref(request), patch, aspectOf(request));
+  const { object, created } = await apiObjects.patch(scope, objectRefOf(request), patch, aspectOf(request));
   return objectReply(request, created ? 201 : 200, object);
 }
 
 export async function deleteObject(request: ObjectCall): Promise<ApiReply> {
   const { kind, name, apiObjects, call, form } = request;
   const scope = deletionScope(request);
-  const { object, isRemoved } = await apiObjects.delete(scope, ref(request), readDeleteOptions(call));
+  const { object, isRemoved } = await apiObjects.delete(scope, objectRefOf(request), readDeleteOptions(call));
   if (!isRemoved && legacyPropagationPolicy(sentDeleteOptions(call)) === 'Background')
     return objectReply(request, 202, object);
   if (!isRemoved || builtInOf(kind)?.returnsDeleted) return objectReply(request, 200, object);
@@ -187,7 +187,7 @@ function isNotFound(error: unknown): boolean {
   return error instanceof Error && propertiesOf(error).reason === 'NotFound';
 }
 
-function ref({ kind, namespace, name }: ObjectCall): ObjectRef {
+function objectRefOf({ kind, namespace, name }: ObjectCall): ObjectRef {
   return { kind, namespace, name };
 }
 

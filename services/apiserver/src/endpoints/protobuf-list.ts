@@ -2,48 +2,48 @@ import { groupVersionOf } from '@kubelab/api';
 import { partialMetadata } from '../printers/partial.js';
 import { encodeMessage, itemPrefix, encodeListFrame } from '../protobuf/encode.js';
 import type { ApiReply, StreamChunk } from '../request/contract.js';
-import { Pace } from '../storage/pace.js';
+import { TimeSlice } from '../storage/pace.js';
 import type { StoredObject } from '../storage/stored-object.js';
 import { cachedProtobufOf } from './event-encoder.js';
-import { type ListContext, pieceBytes } from './list-context.js';
+import { type ListContext, listChunkBytes } from './list-context.js';
 
 /**
  * Writes a list as protobuf. The length precedes the items, so all items are encoded first,
  * with pauses for other requests, and then sent in pieces. Memory holds one message per object,
  * which is shared with other readers.
  */
-export async function protobufList(context: ListContext, page: readonly StoredObject[]): Promise<ApiReply> {
+export async function protobufListReply(context: ListContext, page: readonly StoredObject[]): Promise<ApiReply> {
   const { kind, form, metadata } = context;
-  const partial = form.form === 'partial';
-  const listHead = partial
+  const isMetadataOnly = form.form === 'partial';
+  const listHead = isMetadataOnly
     ? { kind: 'PartialObjectMetadataList', apiVersion: `meta.k8s.io/${form.version}`, metadata }
     : { kind: kind.listKind, apiVersion: groupVersionOf(kind), metadata };
   const items: Uint8Array[] = [];
   let itemsBytes = 0;
-  const pace = new Pace(context);
+  const timeSlice = new TimeSlice(context);
   for (const stored of page) {
-    const message = partial
+    const message = isMetadataOnly
       ? encodeMessage(partialMetadata(stored.object, form.version))
       : cachedProtobufOf(kind, stored);
     const prefix = itemPrefix(listHead.apiVersion, message.byteLength);
     items.push(prefix, message);
     itemsBytes += prefix.byteLength + message.byteLength;
-    if (pace.isUsedUp) await pace.pause();
+    if (timeSlice.isUsedUp) await timeSlice.pause();
   }
   const { head, tail } = encodeListFrame(listHead, itemsBytes);
   const headers = { 'content-type': form.type };
-  if (itemsBytes > pieceBytes)
-    return { code: 200, headers, body: pieces(context, [head, ...items, tail]), finite: true };
+  if (itemsBytes > listChunkBytes)
+    return { code: 200, headers, body: streamChunks(context, [head, ...items, tail]), finite: true };
   return { code: 200, headers, body: new Uint8Array(Buffer.concat([head, ...items, tail])) };
 }
 
-async function* pieces({ turn }: ListContext, parts: readonly Uint8Array[]): AsyncGenerator<StreamChunk> {
+async function* streamChunks({ turn }: ListContext, parts: readonly Uint8Array[]): AsyncGenerator<StreamChunk> {
   let bufferedParts: Uint8Array[] = [];
   let size = 0;
   for (const bytes of parts) {
     bufferedParts.push(bytes);
     size += bytes.byteLength;
-    if (size < pieceBytes) continue;
+    if (size < listChunkBytes) continue;
     yield { bytes: Buffer.concat(bufferedParts), trace: undefined };
     bufferedParts = [];
     size = 0;

@@ -19,7 +19,7 @@ interface ReviewSelectors {
  * Parses the selectors of a SubjectAccessReview. The label selector is only validated, because no authorizer
  * uses it.
  */
-export function reviewSelectors({
+export function parseReviewSelectors({
   fieldSelector: fields = {},
   labelSelector: labels = {},
 }: ResourceAttributes): ReviewSelectors {
@@ -28,11 +28,11 @@ export function reviewSelectors({
       ['In', 'NotIn'].includes(operator) && value !== undefined && extraValues.length === 0
         ? { field: key, equal: operator === 'In', value }
         : undefined,
-    ) ?? parsed(parseFieldSelector, fields.rawSelector);
+    ) ?? parseRawSelector(parseFieldSelector, fields.rawSelector);
   const labelRequirements =
     labels.requirements?.map(({ operator }) =>
       ['In', 'NotIn', 'Exists', 'DoesNotExist'].find((known) => known === operator),
-    ) ?? parsed(parseLabelSelector, labels.rawSelector);
+    ) ?? parseRawSelector(parseLabelSelector, labels.rawSelector);
   const errors = Object.entries<readonly unknown[]>({ fieldSelector: fieldRequirements, labelSelector: labelRequirements })
     .filter(([, requirements]) => requirements.includes(undefined))
     .map(
@@ -46,7 +46,7 @@ export function reviewSelectors({
 }
 
 /** Returns `[undefined]`, which stands for one invalid requirement, if the selector is malformed. */
-function parsed<T>(parse: (text: string) => T[], text = ''): (T | undefined)[] {
+function parseRawSelector<T>(parse: (text: string) => T[], text = ''): (T | undefined)[] {
   try {
     return parse(text);
   } catch (error) {

@@ -19,7 +19,7 @@ import type { ApiCall, ApiReply } from '../request/contract.js';
 import type { UserInfo } from '../request/scope.js';
 import { parseBody, reply } from './negotiate.js';
 import type { ObjectCall } from './objects.js';
-import { reviewSelectors } from './review-selectors.js';
+import { parseReviewSelectors } from './review-selectors.js';
 
 interface ReviewDependencies {
   readonly authorizer: Authorizer;
@@ -34,7 +34,7 @@ const authorizationGroup = 'authorization.k8s.io';
  * Handles reviews: objects that ask who the caller is, what a user may do, or to whom a
  * token belongs. They are not stored.
  */
-export async function review(dependencies: ReviewDependencies, request: ObjectCall): Promise<ApiReply> {
+export async function handleReview(dependencies: ReviewDependencies, request: ObjectCall): Promise<ApiReply> {
   const { kind, call, form, world, scope, apiObjects } = request;
   const nowMs = world.clock.nowMs();
   const { object: sent } = decodeObject(kind, parseBody(call).value);
@@ -43,7 +43,7 @@ export async function review(dependencies: ReviewDependencies, request: ObjectCa
   const target = { ...request, name: sent.metadata.name };
   const object = hasFeature(world, 'ExcludeAdmissionWebhookVirtualResources')
     ? sent
-    : (await apiObjects.review(scope, target, { bodyKind: kind, body: sent })).body;
+    : (await apiObjects.admitRequestBody(scope, target, { bodyKind: kind, body: sent })).body;
   const spec = isObject(object.spec) ? object.spec : {};
   const status = (await handlers[kind.kind]?.(dependencies, call, spec, object.metadata)) ?? {};
   const metadata =
@@ -125,8 +125,8 @@ async function reviewToken(tokens: Tokens, spec: Spec): Promise<object> {
   const { token } = spec;
   if (typeof token !== 'string' || token === '')
     throw statusErrors.badRequest('token is required for TokenReview in authentication');
-  const requested = Array.isArray(spec.audiences) ? spec.audiences.map(String) : [];
-  const verdict = await tokens.authenticate(token, requested.length === 0 ? undefined : requested);
+  const requestedAudiences = Array.isArray(spec.audiences) ? spec.audiences.map(String) : [];
+  const verdict = await tokens.authenticate(token, requestedAudiences.length === 0 ? undefined : requestedAudiences);
   if (!verdict.isValid)
     return {
       user: {},
@@ -135,13 +135,13 @@ async function reviewToken(tokens: Tokens, spec: Spec): Promise<object> {
   return {
     authenticated: true,
     user: userStatus(verdict.user),
-    ...(requested.length === 0 ? { audiences: tokens.config.audiences } : { audiences: verdict.audiences }),
+    ...(requestedAudiences.length === 0 ? { audiences: tokens.config.audiences } : { audiences: verdict.audiences }),
   };
 }
 
 function reviewAccess(authorizer: Authorizer, user: UserInfo, spec: Spec): object {
   const { allowed, reason } = authorizer.authorize(user, attributesOf(spec));
-  const { evaluationError } = reviewSelectors(
+  const { evaluationError } = parseReviewSelectors(
     isObject(spec.resourceAttributes) ? spec.resourceAttributes : {},
   );
   return {
@@ -223,11 +223,11 @@ function localReviewErrors(spec: Spec, namespace: string): FieldError[] {
         'disallowed on this kind of request',
       ),
     ];
-  const requested = stringField(resource, 'namespace');
+  const requestedNamespace = stringField(resource, 'namespace');
   const field = 'spec.resourceAttributes.namespace';
-  return requested === namespace
+  return requestedNamespace === namespace
     ? []
-    : [fieldErrors.invalid(field, requested, 'must match metadata.namespace')];
+    : [fieldErrors.invalid(field, requestedNamespace, 'must match metadata.namespace')];
 }
 
 function attributesOf(spec: Spec): Attributes {
@@ -241,7 +241,7 @@ function attributesOf(spec: Spec): Attributes {
     subresource: stringField(resource, 'subresource'),
     namespace: stringField(resource, 'namespace'),
     name: stringField(resource, 'name'),
-    fieldSelector: reviewSelectors(resource).fieldSelector,
+    fieldSelector: parseReviewSelectors(resource).fieldSelector,
   };
 }
 

@@ -8,7 +8,7 @@ import type { Storage } from '../storage/storage.js';
 import type { StoredObject } from '../storage/stored-object.js';
 import type { WatchCache } from '../storage/watch-cache.js';
 import { EventEncoder, watchType } from './event-encoder.js';
-import { EventQueue, queueMax } from './event-queue.js';
+import { EventQueue, queuedEventsMax } from './event-queue.js';
 import type { ObjectFilter, StaleReads } from './list.js';
 import { type ListOptions, readListOptions } from './list-options.js';
 import { type AcceptedForm, includeObjectOf } from './negotiate.js';
@@ -96,8 +96,8 @@ async function resolveStart(
   // later.
   else await cache.waitFor(sendsInitialState ? resourceVersion : 0, signal);
   const staleRevision = stale?.staleRevision(cache);
-  const past = staleRevision === undefined ? undefined : cache.pageAt(staleRevision, '', '');
-  if (staleRevision !== undefined && past !== undefined) return { cache, startRevision: staleRevision, initialObjects: past };
+  const staleObjects = staleRevision === undefined ? undefined : cache.pageAt(staleRevision, '', '');
+  if (staleRevision !== undefined && staleObjects !== undefined) return { cache, startRevision: staleRevision, initialObjects: staleObjects };
   if (sendsInitialState) return { cache, startRevision: cache.revision, initialObjects: cache.all() };
   const startRevision = resourceVersion === undefined || resourceVersion === 0 ? cache.revision : resourceVersion;
   cache.assertRetained(startRevision);
@@ -159,7 +159,7 @@ function startStream(
   call.signal.addEventListener('abort', stopWatch, { once: true });
   if (call.signal.aborted) stopWatch();
   queue.onOverflow = () => {
-    const why = `the watcher is too slow: more than ${queueMax} events are pending; start a new watch`;
+    const why = `the watcher is too slow: more than ${queuedEventsMax} events are pending; start a new watch`;
     queue.finish(encoder.encodeError(statusErrors.expired(why)));
   };
   const initialEventsBookmark =

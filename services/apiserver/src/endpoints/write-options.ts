@@ -10,7 +10,7 @@ const optionKinds: Readonly<Record<string, string>> = {
   DELETE: 'DeleteOptions',
 };
 /** Go's unicode.IsPrint. */
-const printable = /[\p{L}\p{M}\p{N}\p{P}\p{S} ]/u;
+const printablePattern = /[\p{L}\p{M}\p{N}\p{P}\p{S} ]/u;
 const validations = ['', 'Ignore', 'Strict', 'Warn'];
 
 /**
@@ -38,7 +38,7 @@ export function managerOf({ headers, query }: ApiCall): string {
   for (const character of agent) {
     bytes += Buffer.byteLength(character);
     if (bytes > managerBytesMax) break;
-    if (printable.test(character)) name += character;
+    if (printablePattern.test(character)) name += character;
   }
   return name;
 }
@@ -80,7 +80,7 @@ function commonErrors(call: ApiCall): FieldError[] {
     errors.push({
       reason: 'FieldValueNotSupported',
       field: 'fieldValidation',
-      message: `Unsupported value: ${JSON.stringify(validation)}: supported values: ${quoted(validations)}`,
+      message: `Unsupported value: ${JSON.stringify(validation)}: supported values: ${quoteAll(validations)}`,
     });
   return errors;
 }
@@ -88,7 +88,7 @@ function commonErrors(call: ApiCall): FieldError[] {
 function unprintable(manager: string): FieldError[] {
   let position = 0;
   for (const character of manager) {
-    if (!printable.test(character)) {
+    if (!printablePattern.test(character)) {
       const code = (character.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0');
       const why = `invalid character U+${code} (at position ${position})`;
       const message = `Invalid value: ${JSON.stringify(manager)}: ${why}`;
@@ -111,6 +111,6 @@ function dryRunErrors({ query }: ApiCall): FieldError[] {
   ];
 }
 
-function quoted(values: readonly string[]): string {
+function quoteAll(values: readonly string[]): string {
   return values.map((value) => JSON.stringify(value)).join(', ');
 }

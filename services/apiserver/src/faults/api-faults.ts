@@ -36,7 +36,7 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
   readonly #delayedRequests = new Set<FaultyRequest>();
   /** The faults that set() manages. Faults from add() are managed through their handles. */
   #managedFaults: readonly ActiveFault[] = [];
-  readonly #removals = new Map<string, Timer>();
+  readonly #counterRemovals = new Map<string, Timer>();
 
   constructor(context: WireContext, storage: Storage, customResources: CustomResources) {
     this.#context = context;
@@ -83,7 +83,7 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
   /** Heals all faults, so that delayed requests continue and the server can complete its responses. */
   stop(): void {
     for (const activeFault of this.#faults.values()) this.#heal(activeFault);
-    for (const timer of this.#removals.values()) timer.cancel();
+    for (const timer of this.#counterRemovals.values()) timer.cancel();
   }
 
   /** Returns undefined if no fault and no observer can concern the request. */
@@ -125,7 +125,7 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
     // Any cache will do: each loaded cache knows the latest revision of the whole store.
     const { revision } = this.#storage.cache(namespaceKind);
     const activeFault = new ActiveFault({ id, fault, shared, revision, telemetry: this.#context.telemetry });
-    this.#removals.get(id)?.cancel();
+    this.#counterRemovals.get(id)?.cancel();
     this.#faults.set(id, activeFault);
     for (const watch of this.#watches) watch.considerFault(activeFault);
     return activeFault;
@@ -138,10 +138,10 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
     activeFault.heal();
     if (shared === undefined) return;
     const remove = () => {
-      this.#removals.delete(id);
+      this.#counterRemovals.delete(id);
       void shared.remove();
     };
-    this.#removals.set(id, this.#context.world.timers.setTimeout(remove, countRetentionMs));
+    this.#counterRemovals.set(id, this.#context.world.timers.setTimeout(remove, countRetentionMs));
   }
 
   #createHandle(activeFault: ActiveFault): ApiFaultHandle {

@@ -1,5 +1,5 @@
 import type { Timer, World } from '@kubelab/world';
-import { queueBytesMax, queueMax } from '../endpoints/event-queue.js';
+import { queueBytesMax, queuedEventsMax } from '../endpoints/event-queue.js';
 import type { WatchChange, WatchGate, WatchOutlet } from '../endpoints/watch-gate.js';
 import type { ApiCall } from '../request/contract.js';
 import type { ActiveFault } from './active-fault.js';
@@ -139,17 +139,17 @@ export class FaultyWatch implements WatchGate {
     this.#holdFaults.push(activeFault);
     this.#clearQueue();
     if (delayMs !== undefined) {
-      const timer = this.#options.world.timers.setTimeout(() => this.#release(activeFault), delayMs);
+      const timer = this.#options.world.timers.setTimeout(() => this.#releaseHold(activeFault), delayMs);
       this.#cleanups.add(() => timer.cancel());
     }
-    this.#onHeal(activeFault, () => this.#release(activeFault));
+    this.#onHeal(activeFault, () => this.#releaseHold(activeFault));
   }
 
   /**
    * Expires the watch only when the last hold is released. An earlier 410 would make the client relist, and
    * see changes that another fault still withholds.
    */
-  #release(activeFault: ActiveFault): void {
+  #releaseHold(activeFault: ActiveFault): void {
     this.#holdFaults = this.#holdFaults.filter((hold) => hold !== activeFault);
     if (this.#holdFaults.length === 0) this.#expire();
   }
@@ -158,7 +158,7 @@ export class FaultyWatch implements WatchGate {
     if (this.#isClosed || this.#holdFaults.length > 0) return;
     this.#queue.push({ arrivedAtMs: this.#options.world.clock.monotonicMs(), bytes, send });
     this.#queuedBytes += bytes;
-    if (this.#queue.length > queueMax || this.#queuedBytes > queueBytesMax) this.#expire();
+    if (this.#queue.length > queuedEventsMax || this.#queuedBytes > queueBytesMax) this.#expire();
     else if (this.#queue.length === 1) this.#flush();
   }
 

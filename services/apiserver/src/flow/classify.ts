@@ -28,9 +28,9 @@ export class Classifier<T extends { readonly schema: FlowSchema }> {
   readonly #candidatesByUser = new Map<string, readonly Candidate<T>[]>();
 
   constructor(schemas: readonly T[]) {
-    const precedence = ({ schema }: T) => schema.spec?.matchingPrecedence ?? 1_000;
+    const precedenceOf = ({ schema }: T) => schema.spec?.matchingPrecedence ?? 1_000;
     const nameOf = ({ schema }: T) => schema.metadata.name;
-    this.#sorted = [...schemas].sort((a, b) => precedence(a) - precedence(b) || (nameOf(a) < nameOf(b) ? -1 : 1));
+    this.#sorted = [...schemas].sort((a, b) => precedenceOf(a) - precedenceOf(b) || (nameOf(a) < nameOf(b) ? -1 : 1));
   }
 
   find(user: UserInfo, info: RequestInfo): T | undefined {

@@ -213,10 +213,10 @@ export class FlowControl {
   #rebalanceSeats(): void {
     const demands = new Map<string, Demand>();
     for (const [name, level] of this.#levels) {
-      const { peak } = level;
-      level.smoothed = Math.max(peak, level.smoothed * demandDecay);
-      if (!level.isExempt) demands.set(name, { ...this.limitsOf(name), peak, smoothed: level.smoothed });
-      level.peak = level.demandedSeats;
+      const { peakDemand } = level;
+      level.smoothed = Math.max(peakDemand, level.smoothed * demandDecay);
+      if (!level.isExempt) demands.set(name, { ...this.limitsOf(name), peak: peakDemand, smoothed: level.smoothed });
+      level.peakDemand = level.demandedSeats;
     }
     for (const [name, limit] of rebalanceSeats(demands, seatsTotal)) {
       const level = this.#levels.get(name);

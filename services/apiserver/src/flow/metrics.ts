@@ -11,12 +11,12 @@ const flowLabels = ['priority_level', 'flow_schema'];
  */
 export class FlowMetrics {
   readonly #metrics: Metrics;
-  readonly #rejected;
+  readonly #rejectedRequests;
   readonly #waits;
 
   constructor(metrics: Metrics) {
     this.#metrics = metrics;
-    this.#rejected = metrics.counter(
+    this.#rejectedRequests = metrics.counter(
       'apiserver_flowcontrol_rejected_requests_total',
       'Requests that got 429, by the reason.',
       [...flowLabels, 'reason'],
@@ -31,7 +31,7 @@ export class FlowMetrics {
 
   /** Counts the requests of a priority level. */
   readonly createObserver = (level: string): LevelObserver => ({
-    rejected: (schema, reason) => this.#rejected.add({ priority_level: level, flow_schema: schema, reason }),
+    onRejected: (schema, reason) => this.#rejectedRequests.add({ priority_level: level, flow_schema: schema, reason }),
     waited: (schema, ms, executed) =>
       this.#waits.observe(
         { priority_level: level, flow_schema: schema, execute: String(executed) },

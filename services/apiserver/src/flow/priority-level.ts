@@ -39,7 +39,7 @@ interface Queue {
 }
 
 export interface LevelObserver {
-  rejected(schema: string, reason: Rejection): void;
+  onRejected(schema: string, reason: Rejection): void;
   /** Called for all requests that are not exempt. */
   waited(schema: string, ms: number, executed: boolean): void;
 }
@@ -54,7 +54,7 @@ export class PriorityLevel {
   /** Seats that the level may use now, including borrowed seats and excluding lent seats. */
   seatLimit = 1;
   /** The most seats that were wanted at a time since the last reset. */
-  peak = 0;
+  peakDemand = 0;
   /** The peak demand, decaying slowly after a busy period. */
   smoothed = 0;
   readonly #world: World;
@@ -97,7 +97,7 @@ export class PriorityLevel {
    */
   acquire(request: SeatRequest): Release | Promise<Release> {
     const { seats } = request;
-    this.peak = Math.max(this.peak, this.demandedSeats + seats);
+    this.peakDemand = Math.max(this.peakDemand, this.demandedSeats + seats);
     if (this.isExempt) return this.#take(seats, undefined);
     if (this.#waitingSeats > 0 || !this.#fits(seats)) return this.#enqueue(request);
     this.#observer.waited(request.schema, 0, true);
@@ -180,7 +180,7 @@ export class PriorityLevel {
   }
 
   #rejectionError(schema: string, reason: Rejection): Error {
-    this.#observer.rejected(schema, reason);
+    this.#observer.onRejected(schema, reason);
     return statusErrors.tooManyRequests('Too many requests, please try again later.', 1);
   }
 

@@ -1,20 +1,20 @@
 import { createHash } from 'node:crypto';
 
 /**
- * Shuffle sharding: deterministically picks `handSize` of the `queues` queues for a flow. Two flows rarely
+ * Shuffle sharding: deterministically picks `handSize` of the `queueCount` queues for a flow. Two flows rarely
  * get the same set, so if one flow fills its queues, every other flow most likely still has a free queue
  * (https://kubernetes.io/docs/concepts/cluster-administration/flow-control/#queuing).
  */
 export function dealHand(
   schema: string,
   distinguisher: string,
-  queues: number,
+  queueCount: number,
   handSize: number,
 ): number[] {
   const digest = createHash('sha256').update(`${schema}\0${distinguisher}`).digest();
   let hash = digest.readBigUInt64LE();
   const hand: number[] = [];
-  for (let remainingQueues = queues; hand.length < Math.min(handSize, queues); remainingQueues -= 1) {
+  for (let remainingQueues = queueCount; hand.length < Math.min(handSize, queueCount); remainingQueues -= 1) {
     let queueIndex = Number(hash % BigInt(remainingQueues));
     hash /= BigInt(remainingQueues);
     // Skips the queues that have already been picked.

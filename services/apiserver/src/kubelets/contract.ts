@@ -18,9 +18,9 @@ export interface KubeletLink {
    */
   openCommand(type: 'exec' | 'attach', request: CommandRequest): WireStream;
   /** Opens one TCP connection to a port of the pod. */
-  port(pod: KubeletPodRef, port: number): WireStream;
+  forwardPort(pod: KubeletPodRef, port: number): WireStream;
   /** Reads one of the kubelet's HTTP endpoints, such as /metrics. `path` may have a query. */
-  page(path: string): Promise<KubeletResponse>;
+  httpGet(path: string): Promise<KubeletResponse>;
   /** Returns the usage of the node and its pods, in the format of stats/snapshot.ts in services/kubelet. */
   usage(deadlineMs: number): Promise<unknown>;
   /** Ends all streams. */

@@ -7,11 +7,11 @@ import {
   responseDeadlineMs,
 } from './contract.js';
 import { KubeletHttps } from './https.adapter.js';
-import { openCommandStream, portStream } from './spdy-streams.adapter.js';
+import { openCommandStream, openPortStream } from './spdy-streams.adapter.js';
 import { usageOfSummary } from './summary.js';
 
 /** Responses from endpoints such as /metrics/cadvisor have a few MiB on a full node. */
-const pageBytesMax = 32 * 2 ** 20;
+const responseBytesMax = 32 * 2 ** 20;
 
 /**
  * Connects to an upstream Kubernetes kubelet. Exec, attach and port forwarding use SPDY, which every
@@ -32,12 +32,12 @@ export function httpsLink(options: LinkOptions): KubeletLink {
       const path = `${pathOf(type, request, request.uid, request.container)}?${commandQuery(request)}`;
       return openCommandStream(kubelet.upgrade(path, 'v4.channel.k8s.io'), request);
     },
-    port: (pod, port) =>
-      portStream(kubelet.upgrade(pathOf('portForward', pod, pod.uid), 'portforward.k8s.io'), port),
-    page: (path) => kubelet.read(path, { bytesMax: pageBytesMax, deadlineMs: responseDeadlineMs }),
+    forwardPort: (pod, port) =>
+      openPortStream(kubelet.upgrade(pathOf('portForward', pod, pod.uid), 'portforward.k8s.io'), port),
+    httpGet: (path) => kubelet.read(path, { bytesMax: responseBytesMax, deadlineMs: responseDeadlineMs }),
     usage: async (deadlineMs) => {
       const path = '/stats/summary?only_cpu_and_memory=true';
-      const { code, body } = await kubelet.read(path, { bytesMax: pageBytesMax, deadlineMs });
+      const { code, body } = await kubelet.read(path, { bytesMax: responseBytesMax, deadlineMs });
       if (code !== 200) throw new WireError('unavailable', `the kubelet answered with status ${code}`);
       return usageOfSummary(options.nodeName, new TextDecoder().decode(body));
     },

@@ -10,7 +10,7 @@ const errorBytesMax = 64 * 1024;
 
 /** The SPDY streams of one command or one forwarded connection. */
 interface Session {
-  readonly received: AsyncIterable<Message>;
+  readonly incomingMessages: AsyncIterable<Message>;
   send(message: Message): Promise<void>;
   end(): Promise<void>;
 }
@@ -22,7 +22,7 @@ export function openCommandStream(transport: Promise<ByteTransport>, requestedSt
     const shouldOpen = { error: true, resize: requestedStreams.tty, ...requestedStreams };
     for (const name of ['error', 'stdin', 'stdout', 'stderr', 'resize'] as const)
       if (shouldOpen[name]) streams.set(channels[name], await connection.open(new Map([['streamtype', name]])));
-    const received = async function* (): AsyncGenerator<Message> {
+    const readMessages = async function* (): AsyncGenerator<Message> {
       const outputs = [channels.stdout, channels.stderr].map((channel) =>
         withChannel(channel, streams.get(channel)),
       );
@@ -32,7 +32,7 @@ export function openCommandStream(transport: Promise<ByteTransport>, requestedSt
       yield { head: { channel: channels.error }, payload: status };
     };
     return {
-      received: received(),
+      incomingMessages: readMessages(),
       send: async ({ head, payload }) => {
         const { channel, end } = parseChannelHeader(head) ?? {};
         if (channel !== channels.stdin && channel !== channels.resize) return;
@@ -47,19 +47,19 @@ export function openCommandStream(transport: Promise<ByteTransport>, requestedSt
  * Forwards one connection with the protocol portforward.k8s.io. If the connection to the port is refused, the
  * stream opens and then fails.
  */
-export function portStream(transport: Promise<ByteTransport>, port: number): WireStream {
+export function openPortStream(transport: Promise<ByteTransport>, port: number): WireStream {
   return new SessionStream(transport, async (connection) => {
     const open = (streamtype: string) =>
       connection.open(new Map(Object.entries({ streamtype, port: String(port), requestid: '0' })));
     const errorStream = await open('error');
     await errorStream.end();
     const dataStream = await open('data');
-    const received = async function* (): AsyncGenerator<Message> {
+    const readMessages = async function* (): AsyncGenerator<Message> {
       for await (const payload of dataStream.data) yield { head: null, payload };
       const errorText = await readErrorStream(errorStream);
       if (errorText.length > 0) throw new WireError('unavailable', new TextDecoder().decode(errorText));
     };
-    return { received: received(), send: ({ payload }) => dataStream.write(payload), end: () => dataStream.end() };
+    return { incomingMessages: readMessages(), send: ({ payload }) => dataStream.write(payload), end: () => dataStream.end() };
   });
 }
 
@@ -93,7 +93,7 @@ async function readErrorStream(stream: ClientStream | undefined): Promise<Uint8A
 class SessionStream implements WireStream {
   readonly #abort = new AbortController();
   readonly #session: Promise<Session>;
-  readonly #received = this.#receive();
+  readonly #incomingMessages = this.#receive();
   #sent: Promise<void> = Promise.resolve();
   queuedBytes = 0;
 
@@ -113,12 +113,12 @@ class SessionStream implements WireStream {
   }
 
   [Symbol.asyncIterator](): AsyncIterator<StreamMessage> {
-    return this.#received;
+    return this.#incomingMessages;
   }
 
   send(message: Message): boolean {
     if (this.signal.aborted) return false;
-    this.#queue(message.payload.length, (session) => session.send(message));
+    this.#enqueue(message.payload.length, (session) => session.send(message));
     return true;
   }
 
@@ -127,14 +127,14 @@ class SessionStream implements WireStream {
   }
 
   end(): void {
-    this.#queue(0, (session) => session.end());
+    this.#enqueue(0, (session) => session.end());
   }
 
   fail(error: WireError): void {
     this.#abort.abort(error);
   }
 
-  #queue(bytes: number, step: (session: Session) => Promise<void>): void {
+  #enqueue(bytes: number, step: (session: Session) => Promise<void>): void {
     this.queuedBytes += bytes;
     this.#sent = this.#sent
       .then(async () => step(await this.#session))
@@ -146,9 +146,9 @@ class SessionStream implements WireStream {
 
   async *#receive(): AsyncGenerator<StreamMessage> {
     try {
-      const { received } = await this.#session;
+      const { incomingMessages } = await this.#session;
       yield { head: null, payload: noBytes, trace: undefined };
-      for await (const message of received) yield { trace: undefined, ...message };
+      for await (const message of incomingMessages) yield { trace: undefined, ...message };
       this.signal.throwIfAborted();
     } catch (error) {
       throw asWireError(error);

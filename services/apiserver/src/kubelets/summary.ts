@@ -9,7 +9,7 @@ const windowMs = 10_000;
  * format of kubelab's kubelet. The report uses `nodeName`, and ignores the node name in the summary.
  */
 export function usageOfSummary(nodeName: string, summaryJson: string): object {
-  const { node, pods } = asObject(parsed(summaryJson));
+  const { node, pods } = asObject(parseSummary(summaryJson));
   const timeMs = Date.parse(String(asObject(asObject(node).cpu).time));
   if (Number.isNaN(timeMs)) throw new WireError('unavailable', 'the kubelet has not measured its node yet');
   return {
@@ -29,7 +29,7 @@ function usageOf(name: unknown, stats: unknown) {
   return { name, cpuNanoCores: asObject(cpu).usageNanoCores, memoryBytes: asObject(memory).workingSetBytes };
 }
 
-function parsed(summaryJson: string): unknown {
+function parseSummary(summaryJson: string): unknown {
   try {
     return JSON.parse(summaryJson);
   } catch {

@@ -19,8 +19,8 @@ export function wireLink({ context, tls, nodeName, address, call }: LinkOptions)
         options.follow === undefined ? responseDeadlineMs : Number.POSITIVE_INFINITY,
       ),
     openCommand: (type, request) => openStream(type === 'exec' ? 'kubelet.exec' : 'kubelet.attach', request),
-    port: ({ uid }, port) => openStream('kubelet.portForward', { uid, port }),
-    page: async (path) => {
+    forwardPort: ({ uid }, port) => openStream('kubelet.portForward', { uid, port }),
+    httpGet: async (path) => {
       const { head, payload } = await client.request(
         'kubelet.page',
         { head: { path }, payload: noBytes },

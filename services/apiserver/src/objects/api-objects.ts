@@ -21,7 +21,7 @@ import type { Aspect } from './aspects.js';
 import { canBeRemoved, isAlreadyTerminating, planDeletion } from './deletion.js';
 import { dedupeOwnerReferences } from './identity.js';
 import { withVersions } from './owned-versions.js';
-import { decodePatched, type Patch, patched } from './patches.js';
+import { decodePatched, type Patch, applyPlainPatch } from './patches.js';
 import {
   checkVersionRequired,
   checkDeletePreconditions,
@@ -32,7 +32,7 @@ import {
   checkNoResourceVersion,
   type ObjectRef,
 } from './preconditions.js';
-import { type Change, creationAttributes, Preparation, type Tracking } from './preparation.js';
+import { type Change, creationAttributes, ObjectPreparer, type Tracking } from './preparation.js';
 import type { Strategy } from './strategy.js';
 import { annotateTrace } from './trace-annotation.js';
 
@@ -40,8 +40,8 @@ const generateNameTries = 8;
 /**
  * A write that loses the race for an object, an address or a quota is tried this often, with random pauses.
  */
-const raceTries = 64;
-const raceWaitMsMax = 20;
+const conflictAttemptsMax = 64;
+const conflictBackoffMsMax = 20;
 
 /** The body of a request to a subresource. `old` is its state before an update. */
 export interface SentBody {
@@ -57,13 +57,13 @@ export interface SentBody {
 export class ApiObjects {
   readonly storage: Storage;
   readonly #admission: Admission;
-  readonly #preparation: Preparation;
+  readonly #preparation: ObjectPreparer;
   readonly #strategyOf: (kind: KindInfo) => Strategy;
 
   constructor(storage: Storage, admission: Admission, strategyOf: (kind: KindInfo) => Strategy) {
     this.storage = storage;
     this.#admission = admission;
-    this.#preparation = new Preparation(admission, strategyOf);
+    this.#preparation = new ObjectPreparer(admission, strategyOf);
     this.#strategyOf = strategyOf;
   }
 
@@ -97,7 +97,7 @@ export class ApiObjects {
         const taken = await this.storage.get(kind, namespace, object.metadata.name);
         // The name is free, so the conflict concerned a reservation, such as an address.
         // The next attempt makes a new reservation.
-        if (taken === undefined && attempt < raceTries) {
+        if (taken === undefined && attempt < conflictAttemptsMax) {
           await backOff(scope, attempt);
           continue;
         }
@@ -109,14 +109,14 @@ export class ApiObjects {
 
   async #storeNew(scope: RequestScope, kind: KindInfo, object: KubeObject): Promise<KubeObject> {
     const companions = await this.#strategyOf(kind).companions?.(undefined, object, scope);
-    return this.#admission.reserved(creationAttributes(scope, kind, object), async (reserved) => {
+    return this.#admission.withReservations(creationAttributes(scope, kind, object), async (reservations) => {
       if (scope.dryRun) {
         const { namespace = '', name } = object.metadata;
         const taken = await this.storage.get(kind, namespace, name);
         if (taken === undefined) return simulateStorage(kind, object);
         throw alreadyExistsError(kind, object, taken);
       }
-      const allCompanions = mergeCompanions(companions ?? noCompanions, reserved);
+      const allCompanions = mergeCompanions(companions ?? noCompanions, reservations);
       return writeWithSizeFallback(scope, object, (toStore) =>
         this.storage.create(kind, toStore, { scope, companions: allCompanions }),
       );
@@ -165,7 +165,7 @@ export class ApiObjects {
       }
     }
     const object = await this.#readModifyWrite(scope, ref, aspect, (old) => {
-      const patchedJson = patched(ref.kind, old, patch);
+      const patchedJson = applyPlainPatch(ref.kind, old, patch);
       const { object: newObject, unknownFields } = decodePatched(ref.kind, patchedJson, patch, scope.world);
       patch.unknownFields(unknownFields, patchedJson);
       checkNameMatchesUrl(ref, newObject);
@@ -265,9 +265,9 @@ export class ApiObjects {
       const companions =
         aspect.subresource === '' ? await this.#strategyOf(kind).companions?.(old, newObject, scope) : undefined;
       try {
-        return await this.#admission.reserved(attributes, async (reserved) => {
+        return await this.#admission.withReservations(attributes, async (reservations) => {
           if (scope.dryRun) return simulateStorage(kind, newObject);
-          const allCompanions = mergeCompanions(companions ?? noCompanions, reserved);
+          const allCompanions = mergeCompanions(companions ?? noCompanions, reservations);
           const writeOptions: WriteOptions = { scope, companions: allCompanions };
           if (canBeRemoved(newObject)) return this.#finishDelete(kind, old, newObject, writeOptions);
           return writeWithSizeFallback(scope, annotateTrace(scope, newObject), (toStore) =>
@@ -276,7 +276,7 @@ export class ApiObjects {
         });
       } catch (error) {
         if (!(error instanceof RacedError)) throw error;
-        if (attempt >= raceTries) throw statusErrors.modified(kind, ref.name);
+        if (attempt >= conflictAttemptsMax) throw statusErrors.modified(kind, ref.name);
         if (attempt > 2) await backOff(scope, attempt);
         throwIfCanceled(scope);
       }
@@ -326,7 +326,7 @@ export class ApiObjects {
         };
       } catch (error) {
         if (!(error instanceof RacedError)) throw error;
-        if (attempt >= raceTries) throw statusErrors.modified(kind, ref.name);
+        if (attempt >= conflictAttemptsMax) throw statusErrors.modified(kind, ref.name);
         if (attempt > 2) await backOff(scope, attempt);
         throwIfCanceled(scope);
       }
@@ -353,7 +353,7 @@ export class ApiObjects {
    * as an Eviction. Returns the body, which they may have changed, and the scope for the
    * changes that follow from the request.
    */
-  async review(
+  async admitRequestBody(
     scope: RequestScope,
     { kind, namespace, name, subresource }: ObjectRef & { readonly subresource: string },
     { bodyKind, body, old }: SentBody,
@@ -396,7 +396,7 @@ function throwIfCanceled({ signal }: RequestScope): void {
 }
 
 function backOff({ world }: RequestScope, attempt: number): Promise<void> {
-  return world.timers.sleep(world.random.int(Math.min(attempt, raceWaitMsMax)));
+  return world.timers.sleep(world.random.int(Math.min(attempt, conflictBackoffMsMax)));
 }
 
 /** An object that is too large for the store is written without its managedFields, except by an apply. */

@@ -63,11 +63,11 @@ export function defaultServiceCidr(cidrs: readonly string[]): DesiredObjects {
 
 /** Returns a status with the condition Ready, unless the object has one or describes other ranges. */
 export function readyStatus(
-  range: ServiceCIDR,
+  serviceCidr: ServiceCIDR,
   { cidrs, now }: { cidrs: readonly string[]; now: string },
 ): object | undefined {
-  const conditions = range.status?.conditions ?? [];
-  if (conditions.some(({ type }) => type === 'Ready') || !deepEqual(range.spec?.cidrs, cidrs))
+  const conditions = serviceCidr.status?.conditions ?? [];
+  if (conditions.some(({ type }) => type === 'Ready') || !deepEqual(serviceCidr.spec?.cidrs, cidrs))
     return undefined;
   const message = 'Kubernetes default Service CIDR is ready';
   const ready = { type: 'Ready', status: 'True', message, lastTransitionTime: now };
@@ -105,13 +105,13 @@ function priorityLevel(name: string, spec: object): readonly [KindInfo, KubeObje
   ];
 }
 
-interface Queues {
+interface QueueSettings {
   readonly queues: number;
   readonly handSize: number;
 }
 
 /** A level with a share of the concurrency. Other levels may borrow up to `lendablePercent` of that share. */
-function limitedLevel(name: string, shares: number, lendablePercent: number, queues?: Queues) {
+function limitedLevel(name: string, shares: number, lendablePercent: number, queues?: QueueSettings) {
   const limitResponse =
     queues === undefined
       ? { type: 'Reject' }
@@ -168,7 +168,7 @@ interface FlowSchemaOptions {
 
 function flowSchema({
   name,
-  level: priority,
+  level: levelName,
   precedence,
   distinguisher,
   subjects,
@@ -181,7 +181,7 @@ function flowSchema({
       kind: 'FlowSchema',
       metadata: { name, annotations },
       spec: {
-        priorityLevelConfiguration: { name: priority },
+        priorityLevelConfiguration: { name: levelName },
         matchingPrecedence: precedence,
         ...(distinguisher === undefined ? {} : { distinguisherMethod: { type: distinguisher } }),
         rules: [{ subjects, ...rules }],
@@ -190,7 +190,7 @@ function flowSchema({
   ];
 }
 
-const manyQueues: Queues = { queues: 128, handSize: 6 };
+const manyQueues: QueueSettings = { queues: 128, handSize: 6 };
 const controllerManager = user('system:kube-controller-manager');
 const scheduler = user('system:kube-scheduler');
 const healthRules = { nonResourceRules: [{ verbs: ['get'], nonResourceURLs: ['/healthz', '/readyz', '/livez'] }] };

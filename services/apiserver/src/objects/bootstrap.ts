@@ -91,12 +91,12 @@ export class Bootstrap {
   #isReady = false;
   #storeResponds = false;
   #initializedStore = false;
-  #pending: Promise<void> | undefined;
+  #readyWait: Promise<void> | undefined;
   #endReadyWait: () => void = () => undefined;
-  #refuse: (error: Error) => void = () => undefined;
+  #reportIncompatible: (error: Error) => void = () => undefined;
   /** Resolves if a newer kubelab or Kubernetes has written to the store, so this server must stop writing. */
   readonly incompatibleStore = new Promise<Error>((resolve) => {
-    this.#refuse = resolve;
+    this.#reportIncompatible = resolve;
   });
 
   constructor(dependencies: BootstrapDependencies) {
@@ -119,20 +119,20 @@ export class Bootstrap {
   }
 
   /** Resolves when `isReady` becomes true, or after rolesWaitMs. Undefined from then on. */
-  get pending(): Promise<void> | undefined {
-    return this.#pending;
+  get readyWait(): Promise<void> | undefined {
+    return this.#readyWait;
   }
 
   start(): void {
-    this.#pending = new Promise((resolve) => {
+    this.#readyWait = new Promise((resolve) => {
       this.#endReadyWait = () => {
-        this.#pending = undefined;
+        this.#readyWait = undefined;
         resolve();
       };
     });
     this.#timers.push(this.#dependencies.world.timers.setTimeout(this.#endReadyWait, rolesWaitMs));
     void this.#initialize();
-    this.#runEvery(heartbeatMs, () => this.#endpoints.heartbeat().then(() => this.#restore()));
+    this.#runEvery(heartbeatMs, () => this.#endpoints.heartbeat().then(() => this.#restoreDeleted()));
     this.#runEvery(pruneEveryMs, () => this.#pruneEvents());
     const { world, apiObjects, compactionIntervalMs } = this.#dependencies;
     if (compactionIntervalMs > 0) {
@@ -215,7 +215,7 @@ export class Bootstrap {
     } catch (error) {
       if (!(error instanceof NewerFormatError || error instanceof DowngradeError)) throw error;
       this.#stopped = true;
-      this.#refuse(error);
+      this.#reportIncompatible(error);
     }
   }
 
@@ -241,7 +241,7 @@ export class Bootstrap {
     if (extraObjects === 'all' && (await this.#systemObjects.find(namespaceKind, '', firstNamespace)) === undefined)
       await this.#systemObjects.createMissing(defaultStorageClass);
     await this.#systemObjects.createMissing(namespaceObjects);
-    const roles = [
+    const rbacObjects = [
       [clusterRoleKind, bootstrapRoles(world)],
       [roleKind, bootstrapNamespaceRoles],
       [roleBindingKind, bootstrapNamespaceBindings],
@@ -249,7 +249,7 @@ export class Bootstrap {
       // permissions too.
       [clusterRoleBindingKind, bootstrapBindings(world)],
     ] as const;
-    for (const [kind, desiredObjects] of roles) await this.#systemObjects.ensureAll(kind, desiredObjects.filter(isWanted));
+    for (const [kind, desiredObjects] of rbacObjects) await this.#systemObjects.ensureAll(kind, desiredObjects.filter(isWanted));
     await this.#systemObjects.withdrawSubjects();
     await this.#systemObjects.createMissing([
       ...admissionObjects,
@@ -257,7 +257,7 @@ export class Bootstrap {
     ]);
     await this.#systemObjects.ensure(serviceKind, this.#buildKubernetesService());
     const { storage } = this.#dependencies.apiObjects;
-    await Promise.all([namespaceKind, ...roles.map(([kind]) => kind)].map((kind) => storage.consistentCache(kind)));
+    await Promise.all([namespaceKind, ...rbacObjects.map(([kind]) => kind)].map((kind) => storage.consistentCache(kind)));
   }
 
   #buildKubernetesService(): KubeObject {
@@ -279,7 +279,7 @@ export class Bootstrap {
   }
 
   /** Creates the system's objects again after a user has deleted them, as with `kubectl delete svc --all`. */
-  async #restore(): Promise<void> {
+  async #restoreDeleted(): Promise<void> {
     const { apiObjects, serviceCidrs } = this.#dependencies;
     const isMissing = ([
       kind,

@@ -1,7 +1,7 @@
 import { FlagError } from '@kubelab/component';
 import { StoreError } from '@kubelab/store';
 import type { World } from '@kubelab/world';
-import { periodMs } from '@kubelab/world/duration';
+import { parsePeriodMs } from '@kubelab/world/duration';
 import { bytesOf, internalPrefix } from '../storage/keys.js';
 import type { Storage } from '../storage/storage.js';
 
@@ -60,10 +60,10 @@ export class Compactor {
    * StoreError if the store does not respond.
    */
   async compactIfDue(): Promise<void> {
-    const passedMs = this.#world.clock.monotonicMs() - this.#lastRound.atMs;
+    const elapsedMs = this.#world.clock.monotonicMs() - this.#lastRound.atMs;
     const historyBytes = this.#storage.writtenBytes - this.#compactedBytes;
     // Timers may fire slightly early.
-    const isDue = passedMs >= this.#intervalMs - this.checkEveryMs / 2;
+    const isDue = elapsedMs >= this.#intervalMs - this.checkEveryMs / 2;
     if (isDue || historyBytes > historyBytesMax) await this.#runRound();
   }
 
@@ -96,7 +96,7 @@ export class Compactor {
 
 /** Parses a duration such as `5m0s`, like kube-apiserver's flag. 0 disables compaction. */
 export function readCompactionInterval(text: string): number {
-  const intervalMs = periodMs(text);
+  const intervalMs = parsePeriodMs(text);
   if (intervalMs !== undefined) return intervalMs;
   throw new FlagError(`--etcd-compaction-interval must be a duration like 5m0s, not '${text}'`);
 }

@@ -55,8 +55,8 @@ function finalizersFor(
   const isPolicyFinalizer = (finalizer: string) => Object.values(policyFinalizers).includes(finalizer);
   const policyFinalizer = propagationPolicy === undefined ? finalizers.find(isPolicyFinalizer) : undefined;
   const requiredFinalizer = policyFinalizer ?? policyFinalizers[propagationPolicy ?? defaultPropagation ?? 'Background'];
-  const remaining = finalizers.filter((finalizer) => finalizer === requiredFinalizer || !isPolicyFinalizer(finalizer));
-  return requiredFinalizer === undefined || remaining.includes(requiredFinalizer) ? remaining : [...remaining, requiredFinalizer];
+  const keptFinalizers = finalizers.filter((finalizer) => finalizer === requiredFinalizer || !isPolicyFinalizer(finalizer));
+  return requiredFinalizer === undefined || keptFinalizers.includes(requiredFinalizer) ? keptFinalizers : [...keptFinalizers, requiredFinalizer];
 }
 
 function withDeletionTime(scope: RequestScope, old: KubeObject, graceSeconds: number): KubeObject {

@@ -36,10 +36,10 @@ export function dedupeOwnerReferences(
   const uniqueOwners = new Set(new Map(owners.map((owner) => [canonicalKey(owner), owner])).values());
   if (uniqueOwners.size === owners.length) return;
   metadata.ownerReferences = [...uniqueOwners];
-  const repeated = owners.filter((owner) => !uniqueOwners.has(owner)).map(({ uid }) => uid);
+  const duplicateUids = owners.filter((owner) => !uniqueOwners.has(owner)).map(({ uid }) => uid);
   scope.warn(
     `.metadata.ownerReferences contains duplicate entries${when}; API server dedups owner references in 1.20+, ` +
-      `and may reject such requests as early as 1.24; please fix your requests; duplicate UID(s) observed: ${repeated.join(', ')}`,
+      `and may reject such requests as early as 1.24; please fix your requests; duplicate UID(s) observed: ${duplicateUids.join(', ')}`,
   );
 }
 

@@ -33,7 +33,7 @@ export type Patch =
 /** Every patch but a server-side apply. */
 type PlainPatch = Exclude<Patch, { type: 'apply' }>;
 
-export function patched(kind: KindInfo, old: KubeObject, patch: PlainPatch): unknown {
+export function applyPlainPatch(kind: KindInfo, old: KubeObject, patch: PlainPatch): unknown {
   switch (patch.type) {
     case 'json':
       return jsonPatch(withNulls(kind, old), patch.patch);

@@ -42,7 +42,7 @@ export interface Tracking {
  * Prepares the object of a create or update request for storage: defaults, managed fields, admission and
  * validation.
  */
-export class Preparation {
+export class ObjectPreparer {
   readonly #admission: Admission;
   readonly #strategyOf: (kind: KindInfo) => Strategy;
 

@@ -16,7 +16,7 @@ const autoupdateAnnotation = 'rbac.authorization.kubernetes.io/autoupdate';
  * not changed (https://kubernetes.io/docs/reference/access-authn-authz/rbac/#auto-reconciliation). Returns
  * `existing` itself if nothing changes.
  */
-export function reconciledRole(
+export function reconcileRole(
   existing: ClusterRole,
   desired: ClusterRole,
   withdrawn: readonly PolicyRule[] = [],
@@ -39,10 +39,10 @@ export function reconciledRole(
 }
 
 /**
- * Like reconciledRole, for subjects. Returns undefined if the roleRef differs: it is immutable,
+ * Like reconcileRole, for subjects. Returns undefined if the roleRef differs: it is immutable,
  * so the binding must be replaced.
  */
-export function reconciledBinding(
+export function reconcileBinding(
   existing: ClusterRoleBinding,
   desired: ClusterRoleBinding,
 ): ClusterRoleBinding | undefined {

@@ -19,7 +19,7 @@ import { objectKeyText } from '../storage/keys.js';
 import { UndecodableError } from '../storage/stored-object.js';
 import type { ApiObjects } from './api-objects.js';
 import type { DesiredObjects } from './bootstrap-objects.js';
-import { reconciledBinding, reconciledRole, withoutSubjects } from './reconcile-rbac.js';
+import { reconcileBinding, reconcileRole, withoutSubjects } from './reconcile-rbac.js';
 
 const flowControlFieldManager = 'api-priority-and-fairness-config-producer-v1';
 
@@ -142,10 +142,10 @@ export class SystemObjects {
   async #reconcilePermissions(kind: KindInfo, existing: KubeObject, desired: KubeObject): Promise<void> {
     const { namespace = '', name } = desired.metadata;
     const next = kind.kind.endsWith('Binding')
-      ? reconciledBinding(existing as ClusterRoleBinding, desired as ClusterRoleBinding)
-      : reconciledRole(existing as ClusterRole, desired as ClusterRole, withdrawnRules[name]);
+      ? reconcileBinding(existing as ClusterRoleBinding, desired as ClusterRoleBinding)
+      : reconcileRole(existing as ClusterRole, desired as ClusterRole, withdrawnRules[name]);
     if (next === existing) return;
-    await this.#replace({ kind, namespace, name }, next);
+    await this.#replaceOrDelete({ kind, namespace, name }, next);
     if (next === undefined) await this.ensure(kind, desired);
   }
 
@@ -155,12 +155,12 @@ export class SystemObjects {
       const existing = await this.find(clusterRoleBindingKind, '', name);
       if (existing === undefined || existing === 'undecodable') continue;
       const next = withoutSubjects(existing as ClusterRoleBinding, subjects);
-      if (next !== existing) await this.#replace({ kind: clusterRoleBindingKind, namespace: '', name }, next);
+      if (next !== existing) await this.#replaceOrDelete({ kind: clusterRoleBindingKind, namespace: '', name }, next);
     }
   }
 
   /** Deletes the object if `next` is undefined. */
-  async #replace(
+  async #replaceOrDelete(
     ref: { kind: KindInfo; namespace: string; name: string },
     next: KubeObject | undefined,
   ): Promise<void> {

@@ -30,17 +30,17 @@ export async function encodeSwaggerPart(
   const encodeEntries = async (
     fieldNumber: number,
     entries: readonly [string, unknown][],
-    pieces: (value: unknown) => EncodedField[],
+    encodeValue: (value: unknown) => EncodedField[],
   ) => {
     const encodedEntries: EncodedField[] = [];
     for (const [name, value] of entries) {
-      encodedEntries.push(namedEntry(fieldNumber, name, pieces(value)));
+      encodedEntries.push(namedEntry(fieldNumber, name, encodeValue(value)));
       if (encodedEntries.length % entriesPerYield === 0) await turn();
     }
     return encodedEntries;
   };
   return Buffer.concat([
-    messageField(8, await encodeEntries(2, Object.entries(paths), pathItem)),
+    messageField(8, await encodeEntries(2, Object.entries(paths), encodePathItem)),
     messageField(9, await encodeEntries(1, Object.entries(definitions), schema)),
   ]);
 }
@@ -52,7 +52,7 @@ function namedEntry(fieldNumber: number, name: string, value: readonly EncodedFi
 
 const fieldNumberByMethod: Readonly<Record<string, number>> = { get: 2, put: 3, post: 4, delete: 5, patch: 8 };
 
-function pathItem(item: unknown): EncodedField[] {
+function encodePathItem(item: unknown): EncodedField[] {
   if (!isObject(item)) return [];
   const operations = Object.entries(fieldNumberByMethod).flatMap(([method, fieldNumber]) => {
     const found = item[method];
@@ -60,7 +60,7 @@ function pathItem(item: unknown): EncodedField[] {
   });
   return [
     ...operations,
-    ...asArray(item.parameters).map((parameter) => messageField(9, parametersItem(parameter))),
+    ...asArray(item.parameters).map((parameter) => messageField(9, encodeParameter(parameter))),
   ];
 }
 
@@ -70,8 +70,8 @@ function encodeOperation(item: Record<string, unknown>): EncodedField[] {
     ...textFields(5, item.operationId),
     ...textFields(6, item.produces),
     ...textFields(7, item.consumes),
-    ...asArray(item.parameters).map((parameter) => messageField(8, parametersItem(parameter))),
-    messageField(9, responses(item.responses)),
+    ...asArray(item.parameters).map((parameter) => messageField(8, encodeParameter(parameter))),
+    messageField(9, encodeResponses(item.responses)),
     ...textFields(10, item.schemes),
     ...encodeExtensions(13, item),
   ];
@@ -81,7 +81,7 @@ function encodeOperation(item: Record<string, unknown>): EncodedField[] {
  * Responses { ResponseCode response_code = 1 }, each { name, ResponseValue {
  * Response { description, schema } } }.
  */
-function responses(value: unknown): EncodedField[] {
+function encodeResponses(value: unknown): EncodedField[] {
   return Object.entries(isObject(value) ? value : {}).map(([code, response]) => {
     if (!isObject(response)) return namedEntry(1, code, []);
     const body = messageField(2, [messageField(1, schema(response.schema))]);
@@ -90,7 +90,7 @@ function responses(value: unknown): EncodedField[] {
 }
 
 /** ParametersItem { Parameter { BodyParameter | NonBodyParameter { query = 3 | path = 4 } } } */
-function parametersItem(value: unknown): EncodedField[] {
+function encodeParameter(value: unknown): EncodedField[] {
   if (!isObject(value)) return [];
   const required = value.required === true;
   if (value.in === 'body') {

@@ -1,7 +1,7 @@
 // Builds the `paths` section of the OpenAPI v2 and v3 documents.
 
 import { groupVersionOf, hasType, type KindInfo, type SubresourceInfo } from '@kubelab/api';
-import { type Dialect, gvkOf, reference } from './schemas.js';
+import { type Dialect, gvkOf, schemaRef } from './schemas.js';
 
 type QueryType = 'string' | 'integer' | 'boolean';
 
@@ -28,7 +28,7 @@ const deleteParameters: Readonly<Record<string, QueryType>> = {
   propagationPolicy: 'string',
 };
 /** Query parameters by x-kubernetes-action. */
-const queries: Readonly<Record<string, Readonly<Record<string, QueryType>>>> = {
+const parametersByAction: Readonly<Record<string, Readonly<Record<string, QueryType>>>> = {
   list: { ...listParameters, watch: 'boolean' },
   post: writeParameters,
   put: writeParameters,
@@ -111,7 +111,7 @@ function subSchema({ group, version, kind }: ReturnType<typeof gvkOf>): string |
   return hasType(name) ? name : undefined;
 }
 
-interface PathDependencies {
+interface PathContext {
   readonly dialect: Dialect;
   readonly kind: KindInfo;
   readonly hasName: boolean;
@@ -120,7 +120,7 @@ interface PathDependencies {
   readonly bodyGvk: ReturnType<typeof gvkOf>;
 }
 
-function buildPathItem(context: PathDependencies, verbs: readonly string[]): object {
+function buildPathItem(context: PathContext, verbs: readonly string[]): object {
   const { dialect, kind, hasName, allNamespaces } = context;
   const pathParameters = [
     ...(hasName ? ['name'] : []),
@@ -134,19 +134,19 @@ function buildPathItem(context: PathDependencies, verbs: readonly string[]): obj
       }),
     ),
     parameters: [
-      ...pathParameters.map((name) => parameter(dialect, name, 'path', 'string')),
-      parameter(dialect, 'pretty', 'query', 'string'),
+      ...pathParameters.map((name) => buildParameter(dialect, name, 'path', 'string')),
+      buildParameter(dialect, 'pretty', 'query', 'string'),
     ],
   };
 }
 
-function buildOperation(context: PathDependencies, action: string): object {
+function buildOperation(context: PathContext, action: string): object {
   const { dialect, kind, schema, bodyGvk, allNamespaces } = context;
   const scope = kind.namespaced && allNamespaces !== true ? 'Namespaced' : '';
   const body = bodyOf(action, schema, kind);
-  const response = responseOf(action, schema, kind);
-  const parameters: object[] = Object.entries(queries[action] ?? {}).map(([name, type]) =>
-    parameter(dialect, name, 'query', type),
+  const response = responseSchemaOf(action, schema, kind);
+  const parameters: object[] = Object.entries(parametersByAction[action] ?? {}).map(([name, type]) =>
+    buildParameter(dialect, name, 'query', type),
   );
   const commonFields = {
     tags: [tagOf(kind)],
@@ -154,21 +154,21 @@ function buildOperation(context: PathDependencies, action: string): object {
     'x-kubernetes-action': action,
     'x-kubernetes-group-version-kind': bodyGvk,
   };
-  const refer = (name: string) => reference(dialect, name);
+  const refTo = (name: string) => schemaRef(dialect, name);
   if (dialect === 'v2') {
     if (body !== undefined)
-      parameters.push({ in: 'body', name: 'body', required: body.required, schema: refer(body.schema) });
+      parameters.push({ in: 'body', name: 'body', required: body.required, schema: refTo(body.schema) });
     return {
       ...commonFields,
       consumes: body?.types ?? ['*/*'],
       produces: responseTypes,
       schemes: ['https'],
       parameters,
-      responses: { 200: { description: 'OK', schema: refer(response) } },
+      responses: { 200: { description: 'OK', schema: refTo(response) } },
     };
   }
   const buildContent = (types: readonly string[], name: string) =>
-    Object.fromEntries(types.map((type) => [type, { schema: refer(name) }]));
+    Object.fromEntries(types.map((type) => [type, { schema: refTo(name) }]));
   return {
     ...commonFields,
     parameters,
@@ -190,15 +190,15 @@ function bodyOf(
 ): { schema: string; types: readonly string[]; required: boolean } | undefined {
   if (action === 'post' || action === 'put') return { schema, types: bodyMediaTypes, required: true };
   // kubectl uses this list to decide whether a kind supports strategic merge patches.
-  const patches =
+  const supportedPatchTypes =
     kind.custom === undefined ? patchTypes : patchTypes.filter((type) => !/strategic/.test(type));
-  if (action === 'patch') return { schema: `${metaPrefix}.Patch`, types: patches, required: true };
+  if (action === 'patch') return { schema: `${metaPrefix}.Patch`, types: supportedPatchTypes, required: true };
   if (action === 'delete' || action === 'deletecollection')
     return { schema: `${metaPrefix}.DeleteOptions`, types: bodyMediaTypes, required: false };
   return undefined;
 }
 
-function responseOf(action: string, schema: string, kind: KindInfo): string {
+function responseSchemaOf(action: string, schema: string, kind: KindInfo): string {
   if (action === 'list') {
     const list = listSchemaName(kind);
     return hasType(list) ? list : schema;
@@ -206,7 +206,7 @@ function responseOf(action: string, schema: string, kind: KindInfo): string {
   return action === 'delete' || action === 'deletecollection' ? `${metaPrefix}.Status` : schema;
 }
 
-function parameter(dialect: Dialect, name: string, location: 'path' | 'query', type: QueryType): object {
+function buildParameter(dialect: Dialect, name: string, location: 'path' | 'query', type: QueryType): object {
   const required = location === 'path' ? { required: true } : {};
   const value = { type, uniqueItems: true };
   return dialect === 'v2'

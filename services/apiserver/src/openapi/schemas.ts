@@ -17,7 +17,7 @@ import { anyJsonSchemaOf, namedScalars, publishedEnums } from './named-scalars.j
 export type Dialect = 'v2' | 'v3';
 export type Schemas = Record<string, unknown>;
 
-export function reference(dialect: Dialect, name: string): { readonly $ref: string } {
+export function schemaRef(dialect: Dialect, name: string): { readonly $ref: string } {
   return { $ref: dialect === 'v2' ? `#/definitions/${name}` : `#/components/schemas/${name}` };
 }
 
@@ -47,7 +47,7 @@ export function collectSchemas(
         field.name,
         {
           ...descriptionField(fieldDescription(name, field.name)),
-          ...property(dialect, field, enums[field.name], anyJsonSchemaOf(name, field.name)),
+          ...propertySchema(dialect, field, enums[field.name], anyJsonSchemaOf(name, field.name)),
         },
       ]),
     ),
@@ -79,7 +79,7 @@ function descriptionField(description: string | undefined): object {
   return description === undefined ? {} : { description };
 }
 
-function property(
+function propertySchema(
   dialect: Dialect,
   field: Field,
   enumValues: readonly string[] | undefined,
@@ -126,7 +126,7 @@ function schemaOf(dialect: Dialect, type: FieldType, anyJsonSchema?: string): ob
     case 'scalar': {
       const name = type.scalar === 'any' ? anyJsonSchema : namedScalars[type.scalar];
       if (name === undefined) return tableOf(dialect)[type.scalar] ?? { type: 'object' };
-      return dialect === 'v2' ? reference(dialect, name) : { allOf: [reference(dialect, name)] };
+      return dialect === 'v2' ? schemaRef(dialect, name) : { allOf: [schemaRef(dialect, name)] };
     }
     case 'list':
       return { type: 'array', items: wrapped(dialect, type.of, anyJsonSchema) };
@@ -142,6 +142,6 @@ function schemaOf(dialect: Dialect, type: FieldType, anyJsonSchema?: string): ob
 /** In OpenAPI v3, a reference with further attributes must be inside allOf. */
 function wrapped(dialect: Dialect, type: FieldType, anyJsonSchema?: string): object {
   if (type.is !== 'object') return schemaOf(dialect, type, anyJsonSchema);
-  const target = reference(dialect, type.name);
+  const target = schemaRef(dialect, type.name);
   return dialect === 'v2' ? target : { default: {}, allOf: [target] };
 }

@@ -33,7 +33,7 @@ export function tableFor(kind: KindInfo, objects: readonly KubeObject[], options
 export function tableOf(columns: readonly Column[], objects: readonly KubeObject[], options: TableOptions) {
   return {
     ...buildHead(columns, options),
-    rows: objects.map((object) => rowOf(columns, object, object, options)),
+    rows: objects.map((object) => buildRow(columns, object, object, options)),
   };
 }
 
@@ -71,19 +71,19 @@ function buildHead(columns: readonly Column[], options: Pick<TableOptions, 'meta
 
 export function tableRow(kind: KindInfo, object: KubeObject, options: Omit<TableOptions, 'metadata'>) {
   const served = options.includeObject === 'Object' ? withNulls(kind, object) : object;
-  return rowOf(columnsOf(kind, options), served, toStored(kind, object), options);
+  return buildRow(columnsOf(kind, options), served, toStored(kind, object), options);
 }
 
-/** `printed` is the version of the object that the columns expect. */
-function rowOf(
+/** `columnSource` is the version of the object that the columns expect. */
+function buildRow(
   columns: readonly Column[],
   object: KubeObject,
-  printed: KubeObject,
+  columnSource: KubeObject,
   { nowMs, includeObject, version }: Omit<TableOptions, 'metadata'>,
 ) {
   return {
-    cells: cellsOf(columns, printed, nowMs),
-    conditions: columns === podColumns ? podRowConditions(printed) : undefined,
+    cells: cellsOf(columns, columnSource, nowMs),
+    conditions: columns === podColumns ? podRowConditions(columnSource) : undefined,
     ...(includeObject === 'None'
       ? { object: null }
       : { object: includeObject === 'Object' ? object : partialMetadata(object, version) }),

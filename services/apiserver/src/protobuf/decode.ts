@@ -28,15 +28,15 @@ function decodeMessage(spec: MessageSpec, bytes: Uint8Array, depth: number): Rec
   const object: Record<string, unknown> = {};
   const lists = new Map<string, unknown[]>();
   const maps = new Map<string, Map<string, unknown>>();
-  for (const raw of rawFields(bytes)) {
-    const field = spec.fields.get(raw.number);
+  for (const rawField of rawFields(bytes)) {
+    const field = spec.fields.get(rawField.number);
     if (field === undefined) continue; // A field of a later version. Protobuf ignores unknown fields.
     if (field.shape === 'map') {
       const entries = maps.get(field.name) ?? new Map<string, unknown>();
-      maps.set(field.name, entries.set(...decodeMapEntry(field, spec.scope, raw, depth)));
+      maps.set(field.name, entries.set(...decodeMapEntry(field, spec.scope, rawField, depth)));
       continue;
     }
-    const value = decodeValue(field.type, spec.scope, raw, depth);
+    const value = decodeValue(field.type, spec.scope, rawField, depth);
     if (field.shape === 'list') {
       const items = lists.get(field.name) ?? [];
       items.push(value);
@@ -50,18 +50,18 @@ function decodeMessage(spec: MessageSpec, bytes: Uint8Array, depth: number): Rec
 }
 
 /** Maps are encoded as a list of messages { 1 key, 2 value }. */
-function decodeMapEntry(field: FieldSpec, scope: string, raw: RawField, depth: number): [string, unknown] {
-  const entry = [...rawFields(asBytes(raw))];
+function decodeMapEntry(field: FieldSpec, scope: string, rawField: RawField, depth: number): [string, unknown] {
+  const entry = [...rawFields(asBytes(rawField))];
   const value = entry.find((part) => part.number === 2) ?? { number: 2, value: new Uint8Array(0) };
   return [textOf(bytesField(entry, 1)), decodeValue(field.type, scope, value, depth + 1)];
 }
 
-function decodeValue(type: string, scope: string, raw: RawField, depth: number): unknown {
+function decodeValue(type: string, scope: string, rawField: RawField, depth: number): unknown {
   const special = scalars[type];
-  if (special !== undefined) return special(raw);
+  if (special !== undefined) return special(rawField);
   const message = findMessage(type, scope);
   if (message === undefined) throw new ProtobufError(`the type ${type} is not known`);
-  const value = decodeMessage(message, asBytes(raw), depth + 1);
+  const value = decodeMessage(message, asBytes(rawField), depth + 1);
   return unions[type]?.(value) ?? value;
 }
 
@@ -72,34 +72,34 @@ const unions: Readonly<Record<string, (value: Record<string, unknown>) => unknow
   JSONSchemaPropsOrStringArray: ({ schema, property }) => schema ?? property,
 };
 
-const scalars: Readonly<Record<string, (raw: RawField) => unknown>> = {
-  string: (raw) => textOf(asBytes(raw)),
-  bool: (raw) => raw.value !== 0n,
+const scalars: Readonly<Record<string, (rawField: RawField) => unknown>> = {
+  string: (rawField) => textOf(asBytes(rawField)),
+  bool: (rawField) => rawField.value !== 0n,
   int32: decodeInteger,
   int64: decodeInteger,
-  float64: (raw) => {
-    const bytes = asBytes(raw);
+  float64: (rawField) => {
+    const bytes = asBytes(rawField);
     if (bytes.byteLength !== 8) throw new ProtobufError('a number of eight bytes was expected');
     return new DataView(bytes.buffer, bytes.byteOffset, 8).getFloat64(0, true);
   },
-  JSON: (raw) => decodeJson(bytesField([...rawFields(asBytes(raw))], 1)),
-  '[]byte': (raw) => Buffer.from(asBytes(raw)).toString('base64'),
-  Time: (raw) => decodeTime(asBytes(raw), 0),
-  MicroTime: (raw) => decodeTime(asBytes(raw), 6),
-  Duration: (raw) => `${Number(numberField([...rawFields(asBytes(raw))], 1)) / 1e9}s`,
-  Quantity: (raw) => textOf(bytesField([...rawFields(asBytes(raw))], 1)),
-  IntOrString: (raw) => {
-    const fields = [...rawFields(asBytes(raw))];
+  JSON: (rawField) => decodeJson(bytesField([...rawFields(asBytes(rawField))], 1)),
+  '[]byte': (rawField) => Buffer.from(asBytes(rawField)).toString('base64'),
+  Time: (rawField) => decodeTime(asBytes(rawField), 0),
+  MicroTime: (rawField) => decodeTime(asBytes(rawField), 6),
+  Duration: (rawField) => `${Number(numberField([...rawFields(asBytes(rawField))], 1)) / 1e9}s`,
+  Quantity: (rawField) => textOf(bytesField([...rawFields(asBytes(rawField))], 1)),
+  IntOrString: (rawField) => {
+    const fields = [...rawFields(asBytes(rawField))];
     return numberField(fields, 1) === 0n ? Number(numberField(fields, 2)) : textOf(bytesField(fields, 3));
   },
-  FieldsV1: (raw) => decodeJson(bytesField([...rawFields(asBytes(raw))], 1)),
-  RawExtension: (raw) => decodeJson(bytesField([...rawFields(asBytes(raw))], 1)),
-  ExtraValue: (raw) => [...rawFields(asBytes(raw))].map((part) => textOf(asBytes(part))),
+  FieldsV1: (rawField) => decodeJson(bytesField([...rawFields(asBytes(rawField))], 1)),
+  RawExtension: (rawField) => decodeJson(bytesField([...rawFields(asBytes(rawField))], 1)),
+  ExtraValue: (rawField) => [...rawFields(asBytes(rawField))].map((part) => textOf(asBytes(part))),
 };
 
-function decodeInteger(raw: RawField): number {
-  if (typeof raw.value !== 'bigint') throw new ProtobufError('a number was expected');
-  return Number(BigInt.asIntN(64, raw.value));
+function decodeInteger(rawField: RawField): number {
+  if (typeof rawField.value !== 'bigint') throw new ProtobufError('a number was expected');
+  return Number(BigInt.asIntN(64, rawField.value));
 }
 
 /** Years 1 to 9999, the range of RFC 3339. */
@@ -130,9 +130,9 @@ function isZero(value: unknown): boolean {
   return value === undefined || value === '' || value === 0 || value === false;
 }
 
-function asBytes(raw: RawField): Uint8Array {
-  if (raw.value instanceof Uint8Array) return raw.value;
-  throw new ProtobufError(`field ${raw.number} is a number where bytes were expected`);
+function asBytes(rawField: RawField): Uint8Array {
+  if (rawField.value instanceof Uint8Array) return rawField.value;
+  throw new ProtobufError(`field ${rawField.number} is a number where bytes were expected`);
 }
 
 function bytesField(fields: readonly RawField[], fieldNumber: number): Uint8Array {

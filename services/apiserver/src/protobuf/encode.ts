@@ -35,8 +35,8 @@ export function wrapInEnvelope(apiVersion: string, kind: string, message: Uint8A
 export function watchFrame(type: string, body: Uint8Array): Uint8Array {
   return bytesWrittenBy(() => {
     writer.bytes(body);
-    writer.prefix(1, body.byteLength);
-    writer.prefix(2, writer.size);
+    writer.writePrefix(1, body.byteLength);
+    writer.writePrefix(2, writer.size);
     writeText(1, type);
     const { size } = writer;
     for (let shift = 0; shift < 32; shift += 8) writer.byte((size >>> shift) & 0xff);
@@ -55,10 +55,10 @@ export function encodeListFrame(
   // In meta.k8s.io/v1beta1, the items precede the metadata.
   const metadataLast = listFieldNumbers(apiVersion).items === 1;
   const listMeta = bytesWrittenBy(() => writeListMeta(apiVersion, metadata));
-  const raw = listMeta.byteLength + itemsBytes;
+  const rawLength = listMeta.byteLength + itemsBytes;
   const head = bytesWrittenBy(() => {
     if (!metadataLast) writer.bytes(listMeta);
-    writer.varint(raw);
+    writer.varint(rawLength);
     // The tag of the envelope's payload: field 2, with wire type 2 (length-delimited).
     writer.varint(2 * 8 + 2);
     writeTypeMeta(apiVersion, kind);
@@ -70,7 +70,7 @@ export function encodeListFrame(
 
 /** The tag and length that precede an item in a list of `apiVersion`. */
 export function itemPrefix(apiVersion: string, messageBytes: number): Uint8Array {
-  return bytesWrittenBy(() => writer.prefix(listFieldNumbers(apiVersion).items, messageBytes));
+  return bytesWrittenBy(() => writer.writePrefix(listFieldNumbers(apiVersion).items, messageBytes));
 }
 
 /** The last fields of runtime.Unknown: contentEncoding and contentType. Go writes both, although empty. */
@@ -86,7 +86,7 @@ function writeEnvelope(apiVersion: string, kind: string, writeBody: () => void):
   writer.bytes(unknownEnd);
   const sizeBefore = writer.size;
   writeBody();
-  writer.prefix(2, writer.size - sizeBefore);
+  writer.writePrefix(2, writer.size - sizeBefore);
   writeTypeMeta(apiVersion, kind);
   writer.bytes(magic);
 }
@@ -95,7 +95,7 @@ function writeTypeMeta(apiVersion: string, kind: string): void {
   const sizeBefore = writer.size;
   writeText(2, kind);
   writeText(1, apiVersion);
-  writer.prefix(1, writer.size - sizeBefore);
+  writer.writePrefix(1, writer.size - sizeBefore);
 }
 
 function writeObject(apiVersion: string, kind: string, object: object): void {
@@ -114,7 +114,7 @@ function writeWholeList(apiVersion: string, kind: string, values: Readonly<Recor
   for (let index = listItems.length - 1; index >= 0; index -= 1) {
     const sizeBefore = writer.size;
     writeMessage(fieldEncodingsOf(itemSpec), requireObject(listItems[index], 'items'), 0);
-    writer.prefix(itemsNumber, writer.size - sizeBefore);
+    writer.writePrefix(itemsNumber, writer.size - sizeBefore);
   }
   if (metadataNumber < itemsNumber) writeListMeta(apiVersion, values.metadata);
 }
@@ -133,5 +133,5 @@ function writeListMeta(apiVersion: string, metadata: unknown): void {
   if (spec === undefined) throw new ProtobufError('the type ListMeta is not known');
   const sizeBefore = writer.size;
   writeMessage(fieldEncodingsOf(spec), isObject(metadata) ? metadata : {}, 0);
-  writer.prefix(listFieldNumbers(apiVersion).metadata, writer.size - sizeBefore);
+  writer.writePrefix(listFieldNumbers(apiVersion).metadata, writer.size - sizeBefore);
 }

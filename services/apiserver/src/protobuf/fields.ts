@@ -64,7 +64,7 @@ export function fieldEncodingsOf(spec: MessageSpec): FieldEncodings {
 }
 
 /** Returns the message of a type whose JSON is an object with the same fields. */
-export function plainMessage(type: string, scope: string): MessageSpec | undefined {
+export function findPlainMessage(type: string, scope: string): MessageSpec | undefined {
   return type in scalars || type in unions ? undefined : findMessage(type, scope);
 }
 
@@ -127,14 +127,14 @@ function writeMap(field: FieldEncoding, value: unknown, depth: number): void {
     const sizeBefore = writer.size;
     if (entry !== undefined || field.type !== '[]byte') writeField(field, entry, depth, 2);
     writeText(1, key);
-    writer.prefix(field.number, writer.size - sizeBefore);
+    writer.writePrefix(field.number, writer.size - sizeBefore);
   }
 }
 
 export function writeText(number: number, text: string): void {
   const sizeBefore = writer.size;
   writer.text(text);
-  writer.prefix(number, writer.size - sizeBefore);
+  writer.writePrefix(number, writer.size - sizeBefore);
 }
 
 function writeNumber(number: number, value: number): void {

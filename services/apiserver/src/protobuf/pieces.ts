@@ -14,13 +14,13 @@ const writer = new ProtobufWriter();
 
 export function textField(fieldNumber: number, text: string): EncodedField {
   writer.text(text);
-  writer.prefix(fieldNumber, writer.size);
+  writer.writePrefix(fieldNumber, writer.size);
   return writer.take();
 }
 
-export function messageField(fieldNumber: number, pieces: readonly EncodedField[]): EncodedField {
-  for (const piece of pieces.toReversed()) writer.bytes(piece);
-  writer.prefix(fieldNumber, writer.size);
+export function messageField(fieldNumber: number, fields: readonly EncodedField[]): EncodedField {
+  for (const field of fields.toReversed()) writer.bytes(field);
+  writer.writePrefix(fieldNumber, writer.size);
   return writer.take();
 }
 

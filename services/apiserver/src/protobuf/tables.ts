@@ -21,7 +21,7 @@ export interface MessageSpec {
   readonly fields: ReadonlyMap<number, FieldSpec>;
 }
 
-const parsed = new Map<string, MessageSpec>();
+const specCache = new Map<string, MessageSpec>();
 
 /** Looks for a type in the group of the containing message, then in meta, then in core. */
 export function findMessage(type: string, scope: string): MessageSpec | undefined {
@@ -29,8 +29,8 @@ export function findMessage(type: string, scope: string): MessageSpec | undefine
   const definingScope = scopes.find((scope) => messages[`${scope}.${type}`] !== undefined);
   if (definingScope === undefined) return undefined;
   const key = `${definingScope}.${type}`;
-  const spec = parsed.get(key) ?? { scope: definingScope, fields: parseFields(messages[key] ?? '') };
-  parsed.set(key, spec);
+  const spec = specCache.get(key) ?? { scope: definingScope, fields: parseFields(messages[key] ?? '') };
+  specCache.set(key, spec);
   return spec;
 }
 

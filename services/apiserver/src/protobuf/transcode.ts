@@ -3,7 +3,7 @@ import {
   bytesWrittenBy,
   fieldEncodingsOf,
   type FieldEncoding,
-  plainMessage,
+  findPlainMessage,
   writeField,
   writeMember,
   writer,
@@ -59,7 +59,7 @@ function layoutOf(spec: MessageSpec): Layout {
   const cached = layouts.get(spec);
   if (cached !== undefined) return cached;
   const members = fieldEncodingsOf(spec).map((field, index): Member => {
-    const inner = plainMessage(field.type, spec.scope);
+    const inner = findPlainMessage(field.type, spec.scope);
     return {
       field,
       name: new TextEncoder().encode(field.name),
@@ -93,7 +93,7 @@ function writeObject(layout: Layout, json: Buffer, object: Token): void {
     const { field, zero } = member;
     const value = field.embedded ? object : valueTokens[member.index];
     if (value === undefined) {
-      if (zero !== undefined) writer.range(zero, 0, zero.length);
+      if (zero !== undefined) writer.writeRange(zero, 0, zero.length);
     } else if (field.shape === 'one') {
       writeValue(member, json, value);
     } else if (field.shape === 'list' && json[value.start] === openBracket) {
@@ -119,15 +119,15 @@ function writeValue({ field, nestedLayout, isString, isRawJson }: Member, json: 
   const { start, end } = value;
   const sizeBefore = writer.size;
   if (isString && json[start] === quote && !value.hasEscapes) {
-    writer.range(json, start + 1, end - 1);
+    writer.writeRange(json, start + 1, end - 1);
   } else if (nestedLayout !== undefined && json[start] === openBrace) {
     writeObject(nestedLayout, json, value);
   } else if (isRawJson) {
-    writer.range(json, start, end);
-    writer.prefix(1, end - start);
+    writer.writeRange(json, start, end);
+    writer.writePrefix(1, end - start);
   } else {
     writeField(field, parseToken(json, value) ?? undefined, 0);
     return;
   }
-  writer.prefix(field.number, writer.size - sizeBefore);
+  writer.writePrefix(field.number, writer.size - sizeBefore);
 }

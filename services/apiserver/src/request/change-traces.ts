@@ -31,13 +31,13 @@ export interface RequestHead {
  */
 export class WriteTraceSampler {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
-  readonly #perSecond: number;
+  readonly #perSecondMax: number;
   #windowStartMs = Number.NEGATIVE_INFINITY;
   #sampledInWindow = 0;
 
-  constructor(clock: Pick<Clock, 'monotonicMs'>, perSecond: number) {
+  constructor(clock: Pick<Clock, 'monotonicMs'>, perSecondMax: number) {
     this.#clock = clock;
-    this.#perSecond = perSecond;
+    this.#perSecondMax = perSecondMax;
   }
 
   /** Whether this request is traced regardless of the sampling rate. */
@@ -51,7 +51,7 @@ export class WriteTraceSampler {
       this.#windowStartMs = nowMs;
       this.#sampledInWindow = 0;
     }
-    if (this.#sampledInWindow >= this.#perSecond) return false;
+    if (this.#sampledInWindow >= this.#perSecondMax) return false;
     this.#sampledInWindow += 1;
     return true;
   }

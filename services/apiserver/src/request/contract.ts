@@ -121,7 +121,7 @@ export type Upgrade =
       /** The target's status line and headers. */
       readonly head: string;
       /** Bytes that the target sent after the headers. */
-      readonly received: Uint8Array;
+      readonly initialBytes: Uint8Array;
       readonly socket: Duplex;
       close(): void;
     };

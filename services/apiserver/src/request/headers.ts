@@ -25,11 +25,11 @@ export function isIdentityHeader(name: string): boolean {
 }
 
 /** Converts received headers to those of an ApiCall, for all transports. */
-export function toCallHeaders(received: ReceivedHeaders): Pick<ApiCall, 'headers' | 'repeated'> {
+export function toCallHeaders(receivedHeaders: ReceivedHeaders): Pick<ApiCall, 'headers' | 'repeated'> {
   const headers: Record<string, string> = {};
   const repeated: Record<string, readonly string[]> = {};
-  for (const name in received) {
-    const value = received[name];
+  for (const name in receivedHeaders) {
+    const value = receivedHeaders[name];
     if (value === undefined) continue;
     headers[name] = typeof value === 'string' ? value : value.join(', ');
     if (typeof value !== 'string' && name.startsWith('impersonate-')) repeated[name] = value;

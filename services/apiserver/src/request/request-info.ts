@@ -65,7 +65,7 @@ export function searchOf(query: Query): string {
 }
 
 /** Parses paths such as `/apis/apps/v1/namespaces/default/deployments/web/scale`. */
-export function requestInfo(method: Method, path: string, query: Query): RequestInfo {
+export function parseRequestInfo(method: Method, path: string, query: Query): RequestInfo {
   const parts = path
     .split('/')
     .filter((part) => part !== '')

@@ -16,18 +16,18 @@ export interface TraceDependencies {
 
 /** Derives the trace context of a request from the one that the caller sent. */
 export function deriveTraceContext(
-  received: string | undefined,
+  traceparentHeader: string | undefined,
   { world, tracer, changes }: TraceDependencies,
   request: RequestHead,
 ): Pick<ApiCall, 'trace' | 'parent'> {
-  if (parseTraceparent(received) === undefined || received === undefined) {
-    const trace = tracer.root();
+  if (parseTraceparent(traceparentHeader) === undefined || traceparentHeader === undefined) {
+    const trace = tracer.newRootContext();
     return { trace: changes.shouldSample(request) ? sampledTraceparent(trace) : trace, parent: undefined };
   }
   // Unsampled traces get no span, so their context is passed on unchanged.
   return {
-    trace: isSampled(received) ? childTraceparent(received, world.random) : received,
-    parent: received,
+    trace: isSampled(traceparentHeader) ? childTraceparent(traceparentHeader, world.random) : traceparentHeader,
+    parent: traceparentHeader,
   };
 }
 

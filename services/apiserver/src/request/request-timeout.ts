@@ -4,16 +4,16 @@ import { parseDurationNanos } from '@kubelab/world/duration';
 import type { Query } from './request-info.js';
 
 /** Default of kube-apiserver's --request-timeout. The parameter `timeout` cannot exceed it. */
-export const requestTimeoutMs = 60_000;
+export const requestTimeoutMsMax = 60_000;
 
 /** Timeout of a request that is not a stream: `?timeout=10s`, at most 60 s. Throws 400 if it is invalid. */
 export function readTimeoutMs(query: Query): number {
   const text = query.timeout?.[0] ?? '';
-  if (text === '') return requestTimeoutMs;
+  if (text === '') return requestTimeoutMsMax;
   const nanosOrError = parseDurationNanos(text);
   if (typeof nanosOrError === 'string')
     throw statusErrors.badRequest(`invalid timeout specified in the request URL - ${nanosOrError}`);
-  return nanosOrError <= 0n ? requestTimeoutMs : Math.min(Number(nanosOrError) / 1e6, requestTimeoutMs);
+  return nanosOrError <= 0n ? requestTimeoutMsMax : Math.min(Number(nanosOrError) / 1e6, requestTimeoutMsMax);
 }
 
 /** Rejects with Timeout (504) if the work takes longer than `timeoutMs`. */

@@ -15,7 +15,7 @@ import type { AcceptedWrite, RequestScope } from '../request/scope.js';
 import { storedText } from './stored-object.js';
 
 /** Estimated size in memory of a record without its object. */
-const recordBytes = 400;
+const recordOverheadBytes = 400;
 const changedKeysMax = 100;
 const writesPerRequestMax = 10;
 const kindsWithRollouts = ['Deployment', 'StatefulSet', 'DaemonSet'];
@@ -59,14 +59,14 @@ export class ChangeJournal {
       // A Node's heartbeat is recorded without the object. The next change names this revision as `previous`,
       // and would otherwise seem to follow a lost write.
       const record: ChangeRecord = { heartbeats: 1, ...change };
-      journal.addLazy('changes', () => JSON.stringify(record), recordBytes);
+      journal.addLazy('changes', () => JSON.stringify(record), recordOverheadBytes);
       return;
     }
     const value = write.value ?? storedText(write.kind, write.object);
     journal.addLazy(
       'changes',
       lazyJournalLine(change, value, this.#findInvolvedPod(write.object)),
-      recordBytes + value.length,
+      recordOverheadBytes + value.length,
     );
   }
 

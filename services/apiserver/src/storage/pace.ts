@@ -11,7 +11,7 @@ export interface EventLoop {
  * Keeps long-running work, such as encoding a large list, from blocking the event loop. After each small
  * step, the caller checks whether the time slice is used up, and pauses if so.
  */
-export class Pace {
+export class TimeSlice {
   readonly #eventLoop: EventLoop;
   #turnStartMs: number;
 

@@ -4,7 +4,7 @@ import { type RangeRequest, type RangeResponse, type Store, StoreError } from '@
  * Reads up to `limit` keys from etcd, and retries with a smaller limit if the response is too large. Returns
  * the limit that succeeded, so that the caller can use it for the next page.
  */
-export async function rangePage(
+export async function readRangePage(
   store: Pick<Store, 'range'>,
   request: RangeRequest & { readonly limit: number },
 ): Promise<RangeResponse & { readonly limit: number }> {

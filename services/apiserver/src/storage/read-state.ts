@@ -3,8 +3,8 @@ import { prefixEnd, type Store } from '@kubelab/store';
 import type { World } from '@kubelab/world';
 import { convertValues } from './converted.js';
 import { bytesOf, collectionPrefixText, keyAfter } from './keys.js';
-import { type EventLoop, Pace } from './pace.js';
-import { rangePage } from './range-page.js';
+import { type EventLoop, TimeSlice } from './pace.js';
+import { readRangePage } from './range-page.js';
 import { type StoredObject, tryDecode, type UndecodableError } from './stored-object.js';
 
 /** Number of objects per read, so that loading a large kind does not block the event loop. */
@@ -31,21 +31,21 @@ export async function readState(
   const objects: (StoredObject | UndecodableError)[] = [];
   let key = bytesOf(prefix);
   let [revision, limit] = [0, pageSize];
-  const pace = new Pace(eventLoopOf(world));
+  const timeSlice = new TimeSlice(eventLoopOf(world));
   for (;;) {
-    const { kvs, more, header, ...page } = await rangePage(store, { key, rangeEnd, limit, revision });
+    const { kvs, more, header, ...page } = await readRangePage(store, { key, rangeEnd, limit, revision });
     limit = page.limit;
     if (isCancelled()) return undefined;
     if (revision === 0) revision = header.revision;
     for (const kv of await convertValues(kind, kvs)) {
       objects.push(tryDecode(kind, kv));
-      if (pace.isUsedUp) await pace.pause();
+      if (timeSlice.isUsedUp) await timeSlice.pause();
     }
     if (isCancelled()) return undefined;
     const lastEntry = kvs.at(-1);
     if (!more || lastEntry === undefined) return { objects, revision };
     key = keyAfter(lastEntry.key);
-    await pace.pause();
+    await timeSlice.pause();
   }
 }
 

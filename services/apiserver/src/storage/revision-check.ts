@@ -25,12 +25,12 @@ export class RevisionCheck {
   }
 
   #startFetch(): Promise<number> {
-    const pending = this.#fetchRevision();
-    this.#activeFetch = pending;
+    const request = this.#fetchRevision();
+    this.#activeFetch = request;
     const clearActiveFetch = () => {
-      if (this.#activeFetch === pending) this.#activeFetch = undefined;
+      if (this.#activeFetch === request) this.#activeFetch = undefined;
     };
-    pending.then(clearActiveFetch, clearActiveFetch);
-    return pending;
+    request.then(clearActiveFetch, clearActiveFetch);
+    return request;
   }
 }

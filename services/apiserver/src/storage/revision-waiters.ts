@@ -2,7 +2,7 @@ import type { ApiError } from '@kubelab/api';
 import type { World } from '@kubelab/world';
 import type { FeedListener, StoreFeed } from './store-feed.js';
 
-const progressEveryMs = 100;
+const progressIntervalMs = 100;
 
 interface Waiter {
   readonly revision: number;
@@ -38,7 +38,7 @@ export class RevisionWaiters {
       this.#waiters.push(waiter);
       this.#feed.waitingListeners.add(this.#cache);
       // Without changes, the store reports its revision only on request.
-      const progressTimer = timers.setInterval(() => this.#feed.requestProgress(), progressEveryMs);
+      const progressTimer = timers.setInterval(() => this.#feed.requestProgress(), progressIntervalMs);
       const timeout = timers.setTimeout(() => resolve(false), waitMs);
       const onAbort = () => resolve(false);
       signal?.addEventListener('abort', onAbort, { once: true });
@@ -53,7 +53,7 @@ export class RevisionWaiters {
     return waitResult.finally(() => cleanUp());
   }
 
-  reached(revision: number): void {
+  resolveUpTo(revision: number): void {
     for (const waiter of this.#waiters) if (waiter.revision <= revision) waiter.settle();
   }
 

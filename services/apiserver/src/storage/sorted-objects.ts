@@ -32,17 +32,17 @@ export class SortedObjects {
   set(stored: StoredObject): void {
     this.#snapshot = undefined;
     const { key } = stored;
-    const index = this.#position(key);
-    const replaces = this.#byKey.has(key);
+    const index = this.#lowerBound(key);
+    const isReplacement = this.#byKey.has(key);
     this.#byKey.set(key, stored);
     if (index === this.#sorted.length) this.#sorted.push(stored);
-    else this.#sorted.splice(index, replaces ? 1 : 0, stored);
+    else this.#sorted.splice(index, isReplacement ? 1 : 0, stored);
   }
 
   delete(key: string): boolean {
     if (!this.#byKey.delete(key)) return false;
     this.#snapshot = undefined;
-    this.#sorted.splice(this.#position(key), 1);
+    this.#sorted.splice(this.#lowerBound(key), 1);
     return true;
   }
 
@@ -57,12 +57,12 @@ export class SortedObjects {
    * Later changes do not affect it.
    */
   slice(prefix: string, after = ''): StoredObject[] {
-    const startIndex = after === '' ? this.#position(prefix) : this.#position(`${after}\0`);
-    return this.#sorted.slice(startIndex, this.#position(`${prefix}\uffff`));
+    const startIndex = after === '' ? this.#lowerBound(prefix) : this.#lowerBound(`${after}\0`);
+    return this.#sorted.slice(startIndex, this.#lowerBound(`${prefix}\uffff`));
   }
 
   /** Index of the first key that is greater than or equal to `key`. */
-  #position(key: string): number {
+  #lowerBound(key: string): number {
     let low = 0;
     let high = this.#sorted.length;
     // Most new keys belong at the end.

@@ -16,8 +16,8 @@ import { packColdObjects, packEveryMs } from './cold-objects.js';
 import { convertToStored, convertValues } from './converted.js';
 import { isUnprunedValue } from './earlier-values.js';
 import { bytesOf, collectionPrefix, internalPrefix, objectKey, objectKeyText, textOf } from './keys.js';
-import { Pace } from './pace.js';
-import { rangePage } from './range-page.js';
+import { TimeSlice } from './pace.js';
+import { readRangePage } from './range-page.js';
 import { kindsReadByServer } from './read-by-server.js';
 import { RevisionCheck } from './revision-check.js';
 import { StoreFeed } from './store-feed.js';
@@ -88,7 +88,7 @@ export class Storage {
   readonly #log: Logger;
   readonly #feed: StoreFeed;
   readonly #caches = new Map<string, WatchCache>();
-  readonly #revision: RevisionCheck;
+  readonly #revisionCheck: RevisionCheck;
   readonly #turns: TurnQueue;
   readonly #changeJournal: ChangeJournal;
   /** Called with the time that each consistent read has waited for its cache. */
@@ -113,7 +113,7 @@ export class Storage {
     this.#feed = new StoreFeed(world, store, log);
     // Reading a key that does not exist is linearizable and cheap.
     const key = bytesOf(internalPrefix);
-    this.#revision = new RevisionCheck(
+    this.#revisionCheck = new RevisionCheck(
       async () => (await withStatusErrors(store.range({ key }))).header.revision,
     );
   }
@@ -296,7 +296,7 @@ export class Storage {
 
   /** The store's current revision. Reads that must be up to date wait until the cache reaches it. */
   currentRevision(): Promise<number> {
-    return this.#revision.getCurrent();
+    return this.#revisionCheck.getCurrent();
   }
 
   /**
@@ -314,8 +314,8 @@ export class Storage {
     const prefix = collectionPrefix(kind, namespace === '' ? undefined : namespace);
     const key = after === '' ? prefix : bytesOf(`${after}\0`);
     const request = { key, rangeEnd: prefixEnd(prefix), revision, limit };
-    const { kvs, more, count } = await withStatusErrors(rangePage(this.store, request));
-    const pace = new Pace({ turn: this.beginWork(), monotonicMs: () => this.monotonicMs() });
+    const { kvs, more, count } = await withStatusErrors(readRangePage(this.store, request));
+    const pace = new TimeSlice({ turn: this.beginWork(), monotonicMs: () => this.monotonicMs() });
     const { objects, undecodable } = await decodeAll(kind, await convertValues(kind, kvs), pace);
     const last = kvs.at(-1);
     return {

@@ -12,9 +12,9 @@ export class DowngradeError extends Error {}
  * NewerFormatError if a newer release of kubelab has written to the store, and with DowngradeError if the
  * store has a higher version.
  */
-export async function ensureStoreFormat(store: Store, serverMinor: number, revision = 0): Promise<boolean> {
+export async function ensureStoreFormat(store: Store, serverMinor: number, recordRevision = 0): Promise<boolean> {
   const { succeeded, responses } = await store.txn({
-    compare: [{ key, target: 'modRevision', result: 'equal', number: revision }],
+    compare: [{ key, target: 'modRevision', result: 'equal', number: recordRevision }],
     success: [{ type: 'put', key, value: bytesOf(storeRecord(serverMinor)) }],
     failure: [{ type: 'range', key }],
   });

@@ -20,7 +20,7 @@ import { messageOf } from '@kubelab/world/helpers';
 import type { ConvertedValue } from './converted.js';
 import { isUnprunedValue, prunedMark, upgradeObject } from './earlier-values.js';
 import { bytesOf, textOf } from './keys.js';
-import type { Pace } from './pace.js';
+import type { TimeSlice } from './pace.js';
 import { hasCurrentFormat, jsonOfValue } from './stored-json.js';
 
 /**
@@ -59,7 +59,7 @@ export class StoredObject {
   #protobufMessage: Uint8Array | undefined;
   /** Encoded watch events by form. Undefined unless a change of this object is being delivered. */
   #encodedEvents: Map<string, Uint8Array> | undefined;
-  #packed: { readonly block: PackedBytes; readonly start: number; readonly end: number } | undefined;
+  #packedRange: { readonly block: PackedBytes; readonly start: number; readonly end: number } | undefined;
 
   /**
    * `json` is given if this server wrote the value. The value is then known to be valid, so it is decoded
@@ -81,7 +81,7 @@ export class StoredObject {
     let start = 0;
     for (const stored of objects) {
       const end = start + stored.json.byteLength;
-      stored.#packed = { block, start, end };
+      stored.#packedRange = { block, start, end };
       stored.#object = undefined;
       stored.#json = undefined;
       stored.#protobufMessage = undefined;
@@ -90,7 +90,7 @@ export class StoredObject {
   }
 
   get isPacked(): boolean {
-    return this.#packed !== undefined;
+    return this.#packedRange !== undefined;
   }
 
   get object(): KubeObject {
@@ -117,12 +117,12 @@ export class StoredObject {
   /** Returns an object that the caller may change. */
   copy(): KubeObject {
     if (this.#object !== undefined) return deepClone(this.#object);
-    return withoutNulls(this.#kind, parsedObject(this.#kind, this.key, this.json));
+    return withoutNulls(this.#kind, parseStoredObject(this.#kind, this.key, this.json));
   }
 
   /** The JSON is encoded once and shared by the lists and watches of all clients. */
   get json(): Uint8Array {
-    const packed = this.#packed;
+    const packed = this.#packedRange;
     if (packed !== undefined) return packed.block.unpack().subarray(packed.start, packed.end);
     this.#json ??=
       (this.#rawValue && jsonOfValue(this.#rawValue, this.revision)) ??
@@ -193,7 +193,7 @@ export function decodeStored(kind: KindInfo, kv: ConvertedValue): KubeObject {
   const { converted, modRevision } = kv;
   if (converted !== undefined)
     return { ...converted, metadata: { ...converted.metadata, resourceVersion: String(modRevision) } };
-  const value = parsedObject(kind, kv.key, kv.value);
+  const value = parseStoredObject(kind, kv.key, kv.value);
   value.metadata.resourceVersion = String(kv.modRevision);
   if (isUnprunedValue(kind, kv.value)) value.apiVersion = groupVersionOf(kind);
   const object = fromStored(kind, withoutNulls(storedKind(kind), value));
@@ -216,7 +216,7 @@ export function servedForm(kind: KindInfo, object: KubeObject): KubeObject {
   return Object.assign({ kind: object.kind, apiVersion, metadata }, withNulls(kind, object));
 }
 
-function parsedObject(kind: KindInfo, key: string | Uint8Array, json: Uint8Array): KubeObject {
+function parseStoredObject(kind: KindInfo, key: string | Uint8Array, json: Uint8Array): KubeObject {
   const undecodable = (why: string) => new UndecodableError(typeof key === 'string' ? key : textOf(key), why);
   // Only custom resources and their definitions can contain integers beyond a JavaScript number's precision.
   const parse =
@@ -235,7 +235,7 @@ function parsedObject(kind: KindInfo, key: string | Uint8Array, json: Uint8Array
 export async function decodeAll(
   kind: KindInfo,
   kvs: readonly ConvertedValue[],
-  pace: Pace,
+  pace: TimeSlice,
 ): Promise<{ objects: StoredObject[]; undecodable: UndecodableError[] }> {
   const objects: StoredObject[] = [];
   const undecodable: UndecodableError[] = [];

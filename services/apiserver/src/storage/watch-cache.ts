@@ -19,7 +19,7 @@ const revisionTimeoutMs = 3_000;
 /** A conversion webhook may take 30 s to respond. */
 const conversionTimeoutMs = 32_000;
 /** Maximum of events that arrive while a kind is loaded or converted. If more arrive, the cache reloads. */
-const pendingMax = 20_000;
+const pendingEventsMax = 20_000;
 
 export interface Subscriber {
   onEvent(event: CacheEvent): void;
@@ -59,7 +59,7 @@ export class WatchCache implements FeedListener {
   /** All values from this revision on could be decoded, except those in `#undecodable`. */
   #decodableFrom = 0;
   /** Events that arrive while the state is being read. Undefined once the state is loaded. */
-  #pending: PendingEvent[] | undefined = [];
+  #eventsDuringLoad: PendingEvent[] | undefined = [];
   /** Events that are being converted by a webhook, or wait for that. */
   #unconverted: PendingEvent[] = [];
   /** The conversion error that ended the last load. The next use of the cache starts a new load. */
@@ -97,7 +97,7 @@ export class WatchCache implements FeedListener {
   get revision(): number {
     const [next] = this.#unconverted;
     if (next !== undefined) return Math.max(this.#revision, next.kv.modRevision - 1);
-    return this.#pending === undefined ? Math.max(this.#revision, this.#feed.revision) : this.#revision;
+    return this.#eventsDuringLoad === undefined ? Math.max(this.#revision, this.#feed.revision) : this.#revision;
   }
 
   /** The cache can rebuild the states from this revision on. */
@@ -220,7 +220,7 @@ export class WatchCache implements FeedListener {
    */
   reload(): void {
     this.#revision = this.revision;
-    this.#pending = [];
+    this.#eventsDuringLoad = [];
     this.#unconverted = [];
     this.#conversionError = undefined;
     this.#loadCount += 1;
@@ -229,8 +229,8 @@ export class WatchCache implements FeedListener {
 
   onEvent(type: 'put' | 'delete', key: string, kv: KeyValue): void {
     if (this.#conversionError !== undefined) return;
-    if (this.#pending === undefined) this.#receiveEvent({ type, key, kv });
-    else if (this.#pending.length < pendingMax) this.#pending.push({ type, key, kv });
+    if (this.#eventsDuringLoad === undefined) this.#receiveEvent({ type, key, kv });
+    else if (this.#eventsDuringLoad.length < pendingEventsMax) this.#eventsDuringLoad.push({ type, key, kv });
     else this.reload();
   }
 
@@ -246,7 +246,7 @@ export class WatchCache implements FeedListener {
       return;
     }
     this.#unconverted.push(event);
-    if (this.#unconverted.length > pendingMax) this.reload();
+    if (this.#unconverted.length > pendingEventsMax) this.reload();
     else if (this.#unconverted.length === 1) void this.#convertEvents(this.#loadCount);
   }
 
@@ -281,14 +281,14 @@ export class WatchCache implements FeedListener {
     this.#conversionError = error;
     this.#hasConversionFailed = true;
     this.#loaded = false;
-    this.#pending = [];
+    this.#eventsDuringLoad = [];
     this.#unconverted = [];
     this.#waiters.rejectAll(error);
     for (const subscriber of [...this.#subscribers]) subscriber.onClosed?.();
   }
 
   onRevisionAdvanced(): void {
-    if (this.#loaded) this.#waiters.reached(this.revision);
+    if (this.#loaded) this.#waiters.resolveUpTo(this.revision);
   }
 
   async #load(loadNumber: number): Promise<void> {
@@ -296,7 +296,7 @@ export class WatchCache implements FeedListener {
     while (!isOutdated()) {
       try {
         const loadedState = await readState(this.#world, this.#store, this.kind, isOutdated);
-        if (loadedState !== undefined) this.#replace(loadedState);
+        if (loadedState !== undefined) this.#replaceState(loadedState);
         return;
       } catch (error) {
         if (error instanceof ApiError && !isOutdated()) {
@@ -314,7 +314,7 @@ export class WatchCache implements FeedListener {
     }
   }
 
-  #replace({ objects, revision }: LoadedState): void {
+  #replaceState({ objects, revision }: LoadedState): void {
     this.#objects.clear();
     this.#undecodable.clear();
     for (const decoded of objects) {
@@ -331,9 +331,9 @@ export class WatchCache implements FeedListener {
     if (this.#loaded) for (const subscriber of [...this.#subscribers]) subscriber.onExpired();
     this.#loaded = true;
     this.#hasConversionFailed = false;
-    const pending = this.#pending ?? [];
-    this.#pending = undefined;
-    for (const { type, key, kv } of pending)
+    const bufferedEvents = this.#eventsDuringLoad ?? [];
+    this.#eventsDuringLoad = undefined;
+    for (const { type, key, kv } of bufferedEvents)
       if (kv.modRevision > revision) this.#receiveEvent({ type, key, kv });
     this.onRevisionAdvanced();
   }

@@ -10,7 +10,7 @@ import { messageOf } from '@kubelab/world/helpers';
 import type { ApiCall, ApiReply, StreamChunk } from '../request/contract.js';
 import { hopByHopHeaders, isIdentityHeader } from '../request/headers.js';
 import { pipeBody } from './pour.js';
-import { HtmlLinkRewriter, type LinkContext, proxiedLink } from './proxied-links.js';
+import { HtmlLinkRewriter, type LinkContext, rewriteProxiedLink } from './proxied-links.js';
 import { WireDuplex } from './wire-duplex.adapter.js';
 
 /** Timeout for connecting. The response may take any time, because clients use long polling. */
@@ -67,7 +67,7 @@ export async function proxyHttp(world: World, call: ApiCall, target: ProxyTarget
       upgraded.socket.destroy();
       target.done();
     };
-    const upgrade = { type: 'connection', head: formatUpgradeHead(response), received: upgraded.head } as const;
+    const upgrade = { type: 'connection', head: formatUpgradeHead(response), initialBytes: upgraded.head } as const;
     return {
       code: 101,
       headers: {},
@@ -82,8 +82,8 @@ export async function proxyHttp(world: World, call: ApiCall, target: ProxyTarget
     return { code: response.statusCode ?? 502, headers, repeated, body: streamChunks(response, target) };
   // The length of the rewritten page is not known.
   const { 'content-length': _length, 'content-encoding': _encoding, ...pageHeaders } = headers;
-  const page = new HtmlLinkRewriter((link) => proxiedLink(link, linkContext));
-  const body = rewriteLinks(streamChunks(decoder(response), target), page);
+  const rewriter = new HtmlLinkRewriter((link) => rewriteProxiedLink(link, linkContext));
+  const body = rewriteLinks(streamChunks(decoder(response), target), rewriter);
   return { code: response.statusCode ?? 502, headers: pageHeaders, repeated, body };
 }
 
@@ -110,7 +110,7 @@ function responseHeaders(
     if (values.length > 1) repeated[name] = values;
   }
   if (linkContext !== undefined && headers.location !== undefined)
-    headers.location = proxiedLink(headers.location, linkContext);
+    headers.location = rewriteProxiedLink(headers.location, linkContext);
   return { headers, repeated };
 }
 
@@ -142,11 +142,11 @@ function htmlDecoder(
  */
 async function* rewriteLinks(
   body: AsyncIterable<StreamChunk>,
-  page: HtmlLinkRewriter,
+  rewriter: HtmlLinkRewriter,
 ): AsyncGenerator<StreamChunk> {
   const toChunk = (text: string) => ({ bytes: Buffer.from(text, 'latin1'), trace: undefined });
-  for await (const { bytes } of body) yield toChunk(page.push(Buffer.from(bytes).toString('latin1')));
-  yield toChunk(page.end());
+  for await (const { bytes } of body) yield toChunk(rewriter.push(Buffer.from(bytes).toString('latin1')));
+  yield toChunk(rewriter.end());
 }
 
 async function* streamChunks(
@@ -210,11 +210,11 @@ function openConnection(
   { onConnect, onError }: { readonly onConnect: () => void; readonly onError: (error: Error) => void },
 ): Duplex {
   const { stream, host, port, scheme } = target;
-  const plain = stream === undefined ? connect({ host, port }) : new WireDuplex(stream);
-  plain.once('connect', onConnect);
-  if (scheme === 'http') return plain;
+  const rawSocket = stream === undefined ? connect({ host, port }) : new WireDuplex(stream);
+  rawSocket.once('connect', onConnect);
+  if (scheme === 'http') return rawSocket;
   // Like in Kubernetes, the certificate is not verified, because servers in pods
   // usually have self-signed ones.
-  plain.on('error', onError);
-  return connectTls({ socket: plain, rejectUnauthorized: false });
+  rawSocket.on('error', onError);
+  return connectTls({ socket: rawSocket, rejectUnauthorized: false });
 }

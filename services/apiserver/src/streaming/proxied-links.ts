@@ -18,7 +18,7 @@ export interface LinkContext {
 }
 
 /** Returns the link as the client can use it. Links to other hosts stay unchanged. */
-export function proxiedLink(link: string, { prefix, targetHost, clientHost }: LinkContext): string {
+export function rewriteProxiedLink(link: string, { prefix, targetHost, clientHost }: LinkContext): string {
   const origin = /^\s*(?:[a-z][a-z0-9+.-]*:)?\/\/([^/?#]*)/i.exec(link);
   const host = origin?.[1] ?? '';
   const path = link.slice(origin?.[0].length ?? 0);

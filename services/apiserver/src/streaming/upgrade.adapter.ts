@@ -12,7 +12,7 @@ import {
   offeredProtocols,
   webSocketTransport,
 } from './websocket.adapter.js';
-import { portsOverWebSocket } from './websocket-ports.adapter.js';
+import { portForwardOverWebSocket } from './websocket-ports.adapter.js';
 
 /** An HTTP upgrade request for exec, attach, port-forward or a proxy subresource. */
 export interface UpgradeRequest {
@@ -66,7 +66,7 @@ export async function serveUpgrade(
   acceptWebSocket(request, socket, head, protocol, (ws) => {
     if (upgrade.type === 'portForward' && protocol === tunnelProtocol)
       runDetached(portForwardOverSpdy(webSocketTransport(ws), upgrade));
-    else if (upgrade.type === 'portForward') runDetached(portsOverWebSocket(ws, protocol, upgrade));
+    else if (upgrade.type === 'portForward') runDetached(portForwardOverWebSocket(ws, protocol, upgrade));
     else runDetached(commandOverWebSocket(ws, protocol, upgrade));
   });
   socket.once('close', () => upgrade.close());
@@ -79,15 +79,15 @@ export async function serveUpgrade(
  */
 function pipeConnections(
   { socket, head }: UpgradeRequest,
-  program: Extract<Upgrade, { type: 'connection' }>,
+  backend: Extract<Upgrade, { type: 'connection' }>,
 ): void {
-  socket.write(program.head, 'latin1');
-  socket.write(program.received);
-  program.socket.write(head);
-  socket.pipe(program.socket).pipe(socket);
-  program.socket.on('error', () => program.socket.destroy());
-  program.socket.once('close', () => socket.end());
-  socket.once('close', () => program.close());
+  socket.write(backend.head, 'latin1');
+  socket.write(backend.initialBytes);
+  backend.socket.write(head);
+  socket.pipe(backend.socket).pipe(socket);
+  backend.socket.on('error', () => backend.socket.destroy());
+  backend.socket.once('close', () => socket.end());
+  socket.once('close', () => backend.close());
 }
 
 /** The upgrades whose protocol the apiserver speaks itself. */
@@ -102,7 +102,7 @@ function serveOverSpdy(world: World, transport: ByteTransport, upgrade: StreamUp
 const tunnelProtocol = 'SPDY/3.1+portforward.k8s.io';
 
 /** Supported protocols, the preferred one first. The empty name matches a client that offers none. */
-const protocols: Readonly<Record<string, readonly string[]>> = {
+const supportedProtocols: Readonly<Record<string, readonly string[]>> = {
   'websocket command': commandProtocols,
   'websocket portForward': [tunnelProtocol, 'v4.channel.k8s.io', 'v4.base64.channel.k8s.io', ''],
   'spdy command': ['v4.channel.k8s.io'],
@@ -123,7 +123,7 @@ function chooseProtocol(client: UpgradeRequest, upgrade: StreamUpgrade): string 
   const offeredNames = clientProtocols(client);
   // The plain WebSocket protocols can forward only the ports that the request's query lists.
   const needsPorts = (name: string) => client.protocol === 'websocket' && name !== tunnelProtocol;
-  return protocols[`${client.protocol} ${upgrade.type}`]?.find(
+  return supportedProtocols[`${client.protocol} ${upgrade.type}`]?.find(
     (name) =>
       offeredNames.includes(name) &&
       !(upgrade.type === 'portForward' && upgrade.ports.length === 0 && needsPorts(name)),

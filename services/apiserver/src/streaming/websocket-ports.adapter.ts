@@ -15,7 +15,7 @@ import {
  * one connection. Port `i` uses the channels `2i` (data) and `2i + 1` (errors). The first message of each
  * channel contains the port as 16 bits, little endian.
  */
-export async function portsOverWebSocket(
+export async function portForwardOverWebSocket(
   ws: WebSocket,
   protocol: string,
   upgrade: Extract<Upgrade, { type: 'portForward' }>,
@@ -31,13 +31,13 @@ export async function portsOverWebSocket(
   });
   const relays = streams.map((stream, index) => {
     const port = upgrade.ports[index] ?? 0;
-    return relay(ws, { stream, port, data: 2 * index, text: isBase64 });
+    return relayToClient(ws, { stream, port, data: 2 * index, text: isBase64 });
   });
   await Promise.all(relays);
   ws.close(1000);
 }
 
-async function relay(
+async function relayToClient(
   ws: WebSocket,
   {
     stream,

@@ -12,7 +12,7 @@ const messageBytesMax = 32 * 2 ** 20;
  * Messages are passed on in pieces of this size. If this much is queued for the kubelet, reading from the
  * client pauses.
  */
-const pieceBytes = 256 * 1024;
+const chunkBytes = 256 * 1024;
 
 /** Protocols of exec and attach. Clients that offer none get the first version. */
 export const commandProtocols: readonly string[] = [
@@ -128,9 +128,9 @@ export async function forwardToKubelet(
   head: unknown,
   payload: Uint8Array,
 ): Promise<void> {
-  for (let offset = 0; offset === 0 || offset < payload.length; offset += pieceBytes) {
-    stream.send({ head, payload: payload.subarray(offset, offset + pieceBytes) });
-    if (stream.queuedBytes > pieceBytes) await stream.writable();
+  for (let offset = 0; offset === 0 || offset < payload.length; offset += chunkBytes) {
+    stream.send({ head, payload: payload.subarray(offset, offset + chunkBytes) });
+    if (stream.queuedBytes > chunkBytes) await stream.writable();
   }
 }
 

@@ -15,7 +15,7 @@ import {
   recordMessage,
   unauthorized,
 } from './exchange.adapter.js';
-import { revealResponse } from './message-contents.js';
+import { responseContent } from './message-contents.js';
 
 const noBytes = new Uint8Array(0);
 
@@ -35,7 +35,7 @@ export interface ReceivedRequest {
 }
 
 /** Authenticates the user of a request, and returns the handler's reply. */
-export async function replyTo(
+export async function handleRequest(
   options: HttpsOptions,
   batcher: RequestBatcher,
   request: ReceivedRequest,
@@ -98,7 +98,7 @@ function recordRequest(
     recordMessage(
       options,
       { direction: 'send', kind: `${kind} ${reply.code}`, trace, bytes: sentBytes, answerTo: requestId },
-      () => revealResponse(head.path, { contentType: reply.headers['content-type'], ...reply }),
+      () => responseContent(head.path, { contentType: reply.headers['content-type'], ...reply }),
     );
     return reply;
   };

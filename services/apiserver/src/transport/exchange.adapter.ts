@@ -9,14 +9,14 @@ import { constants, gzip } from 'node:zlib';
 import { apiError, bodyBytesMax, statusErrors } from '@kubelab/api';
 import type { Logger, MessageCollector, MessageRecord, ReadContent, Tracer } from '@kubelab/telemetry';
 import { watchContent } from '@kubelab/telemetry/contents';
-import { type Address, requestUrl, type TlsMaterial, type World } from '@kubelab/world';
+import { type Address, parseRequestUrl, type TlsMaterial, type World } from '@kubelab/world';
 import type { Auditor } from '../audit/auditor.js';
 import { type Credentials, userOf } from '../auth/authenticate.js';
 import type { BodyReservation } from '../request/body-memory.js';
 import type { WriteTraceSampler } from '../request/change-traces.js';
 import type { ApiCall, ApiHandler, ApiReply, StreamChunk } from '../request/contract.js';
 import type { Method } from '../request/request-info.js';
-import { requestTimeoutMs, withRequestTimeout } from '../request/request-timeout.js';
+import { requestTimeoutMsMax, withRequestTimeout } from '../request/request-timeout.js';
 import type { UserInfo } from '../request/scope.js';
 import { gzipStream } from './gzip.adapter.js';
 import { peerCertificate } from './peer-certificate.adapter.js';
@@ -119,7 +119,7 @@ function certificateUserOf(socket: Duplex): UserInfo | 'invalid' | undefined {
 export function splitTarget(target: string): Pick<ApiCall, 'path' | 'query' | 'search'> {
   // Fast path: parsing as a URL would not change such a simple path.
   if (/^(\/[\w-][\w.-]*)+$/.test(target)) return { path: target, query: {}, search: '' };
-  const url = requestUrl({ url: target });
+  const url = parseRequestUrl({ url: target });
   // Copy the path. Traces keep it, and a substring would retain the whole URL, which can have a megabyte.
   const path = Buffer.from(url.pathname).toString('latin1');
   const query: Record<string, string[]> = {};
@@ -138,19 +138,19 @@ export async function readBody(
   bytesMax: number,
   share: BodyReservation,
 ): Promise<Uint8Array> {
-  const whole = receivedBody(request, bytesMax);
+  const whole = readBufferedBody(request, bytesMax);
   if (whole !== undefined) {
     share.take(whole.byteLength);
     return whole;
   }
   const chunks: Buffer[] = [];
   let rejection: unknown;
-  const refuse = (error: unknown) => {
+  const rejectBody = (error: unknown) => {
     rejection = error;
     chunks.length = 0;
     share.release();
   };
-  const received = new Promise<void>((resolve, reject) => {
+  const bodyReceived = new Promise<void>((resolve, reject) => {
     let size = 0;
     const settle = () => (rejection === undefined ? resolve() : reject(rejection));
     request.on('data', (chunk: Buffer) => {
@@ -161,7 +161,7 @@ export async function readBody(
         share.take(chunk.length);
         chunks.push(chunk);
       } catch (error) {
-        refuse(error);
+        rejectBody(error);
       } finally {
         // Stop draining a rejected body that is far beyond the limit.
         if (size > 8 * bodyBytesMax) request.destroy();
@@ -172,9 +172,9 @@ export async function readBody(
     if (request.destroyed) rejectIncomplete();
   });
   try {
-    await withRequestTimeout(world, requestTimeoutMs, received);
+    await withRequestTimeout(world, requestTimeoutMsMax, bodyReceived);
   } catch (error) {
-    refuse(error);
+    rejectBody(error);
     throw error;
   }
   // Empty `chunks`. The listeners would retain them for the whole request, and V8 frees old objects late.
@@ -183,7 +183,7 @@ export async function readBody(
 }
 
 /** Returns the body if all of it has already arrived, as most do. That saves listeners and a timer. */
-function receivedBody(request: Readable, bytesMax: number): Uint8Array | undefined {
+function readBufferedBody(request: Readable, bytesMax: number): Uint8Array | undefined {
   if (!(request instanceof IncomingMessage) || !request.complete || request.readableLength > bytesMax)
     return undefined;
   const body: Buffer | null = request.read();

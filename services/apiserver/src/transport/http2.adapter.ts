@@ -11,7 +11,7 @@ import type { RequestBatcher } from '../request/cohorts.js';
 import type { ApiReply } from '../request/contract.js';
 import { discardBody } from '../request/gather.js';
 import { hopByHopHeaders, type ReceivedHeaders, utf8Header } from '../request/headers.js';
-import { replyTo } from './call.adapter.js';
+import { handleRequest } from './call.adapter.js';
 import {
   encodeReply,
   type HttpsOptions,
@@ -118,36 +118,36 @@ interface Http2Request {
 async function serve(
   options: HttpsOptions,
   stream: ServerHttp2Stream,
-  received: Http2Request,
+  request: Http2Request,
 ): Promise<void> {
   const abortController = new AbortController();
   let hasResponse = false;
   stream.on('close', () => hasResponse || abortController.abort());
   // Some clients wait for `100 Continue` before they send the body.
-  if (received.headers.expect?.toLowerCase() === '100-continue') stream.additionalHeaders({ ':status': 100 });
-  const { ':method': method = 'GET', ':path': url = '/' } = received.headers;
+  if (request.headers.expect?.toLowerCase() === '100-continue') stream.additionalHeaders({ ':status': 100 });
+  const { ':method': method = 'GET', ':path': url = '/' } = request.headers;
   const target = splitTarget(url);
   const socket = stream.session?.socket;
   if (socket === undefined) return; // The client has disconnected.
-  const response = await replyTo(options, received.batcher, {
+  const response = await handleRequest(options, request.batcher, {
     method,
     target,
     socket,
-    headers: received.headers,
-    handlerHeaders: receivedHeaders(received),
-    body: received.hasBody ? stream : undefined,
+    headers: request.headers,
+    handlerHeaders: sanitizeHeaders(request),
+    body: request.hasBody ? stream : undefined,
     signal: abortController.signal,
     upgrade: undefined,
   });
   // The client gets INTERNAL_ERROR. Unlike REFUSED_STREAM, it leaves open whether the request was applied.
   if (response.lost === true) return void stream.destroy(new Error('a fault has lost the answer'));
-  const onEnd = received.streams.add(abortController, response, target.query);
-  await send(options, stream, received, response).finally(onEnd);
+  const onEnd = request.streams.add(abortController, response, target.query);
+  await send(options, stream, request, response).finally(onEnd);
   hasResponse = true;
 }
 
 /** Removes the client's token and the pseudo-headers. Each Impersonate-* header is kept separately. */
-function receivedHeaders({ headers, rawHeaders }: Http2Request): ReceivedHeaders {
+function sanitizeHeaders({ headers, rawHeaders }: Http2Request): ReceivedHeaders {
   const { authorization: _secret, ':authority': host, ...otherHeaders } = headers;
   const safeHeaders: Record<string, string | readonly string[] | undefined> = host === undefined ? {} : { host };
   for (const [name, value] of Object.entries(otherHeaders)) {

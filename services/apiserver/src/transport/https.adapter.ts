@@ -18,7 +18,7 @@ import { type ReceivedHeaders, utf8Header } from '../request/headers.js';
 import { serveUpgrade, type UpgradeRequest, upgradeProtocol } from '../streaming/upgrade.adapter.js';
 import { offeredProtocols } from '../streaming/websocket.adapter.js';
 import { isWebSocketStream, streamOverWebSocket } from '../streaming/websocket-messages.adapter.js';
-import { replyTo } from './call.adapter.js';
+import { handleRequest } from './call.adapter.js';
 import { abortOnDisconnect } from './disconnects.adapter.js';
 import {
   encodeReply,
@@ -155,12 +155,12 @@ async function serve(
   // An upgraded connection outlives its response, so its socket is observed.
   upgradeRequest?.socket.on('close', () => abortController.abort());
   const target = splitTarget(request.url ?? '/');
-  const reply = await replyTo(options, batcher, {
+  const reply = await handleRequest(options, batcher, {
     method: request.method ?? 'GET',
     target,
     socket: request.socket,
     headers: request.headers,
-    handlerHeaders: receivedHeaders(request),
+    handlerHeaders: sanitizeHeaders(request),
     body: upgradeRequest === undefined && hasBody(request) ? request : undefined,
     signal: abortController.signal,
     upgrade: upgradeRequest?.protocol,
@@ -182,7 +182,7 @@ async function serve(
 }
 
 /** Removes the client's token. Each value of the Impersonate-* headers is kept separately. */
-function receivedHeaders(request: IncomingMessage): ReceivedHeaders {
+function sanitizeHeaders(request: IncomingMessage): ReceivedHeaders {
   const { headers } = request;
   const { authorization: _secret, ...safeHeaders } = headers;
   if (safeHeaders['sec-websocket-protocol'] !== undefined)

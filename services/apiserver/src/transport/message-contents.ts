@@ -27,7 +27,7 @@ export interface WireResponse extends Message {
   readonly served?: ApiReply['served'];
 }
 
-export function revealWireMessage(
+export function wireMessageContent(
   method: string,
   request: Message,
   reply?: WireResponse,
@@ -38,7 +38,7 @@ export function revealWireMessage(
   if (!isRecord(reply.head)) return watchContent(head.path, reply.payload);
   const { code, headers } = reply.head;
   const { payload: body, served } = reply;
-  return revealResponse(head.path, {
+  return responseContent(head.path, {
     code: Number(code),
     contentType: isRecord(headers) && headers['content-type'],
     body,
@@ -55,7 +55,7 @@ interface Reply extends Pick<ApiReply, 'code' | 'body'> {
  * Returns the readable content of a response together with its decoded request, because only the server
  * decodes protobuf and YAML.
  */
-export function revealResponse(path: string, { code, contentType, body, served }: Reply): MessageContent {
+export function responseContent(path: string, { code, contentType, body, served }: Reply): MessageContent {
   const parse = String(contentType).includes('protobuf') ? decodeProtobuf : undefined;
   const response =
     body instanceof Uint8Array

@@ -3,7 +3,7 @@
 import { noBytes, WireError, type WireStream } from '@kubelab/wire';
 import type { ApiReply } from '../request/contract.js';
 
-export function requireCommand(path: string): void {
+export function assertExecOrAttachPath(path: string): void {
   if (!/^\/api\/v1\/namespaces\/[^/]+\/pods\/[^/]+\/(exec|attach)$/.test(path))
     throw new WireError('invalidArgument', 'api.command is only for exec and attach of pods');
 }

@@ -18,8 +18,8 @@ import type { Method, Query } from '../request/request-info.js';
 import { deriveTraceContext, type TraceDependencies } from '../request/request-span.js';
 import type { UserInfo } from '../request/scope.js';
 import { unauthorized } from './exchange.adapter.js';
-import { revealWireMessage, type WireResponse } from './message-contents.js';
-import { relayCommand, requireCommand } from './wire-command.js';
+import { wireMessageContent, type WireResponse } from './message-contents.js';
+import { relayCommand, assertExecOrAttachPath } from './wire-command.js';
 
 const supportedMethods: readonly Method[] = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE'];
 
@@ -44,7 +44,7 @@ export function wireService(
     call.headers.authorization === undefined ? handleAuthenticated(call) : withToken(call);
   return {
     describe: describeApiMessage,
-    reveal: revealWireMessage,
+    reveal: wireMessageContent,
     unary: {
       'api.request': async (request, context): Promise<WireResponse> => {
         const controller = new AbortController();
@@ -67,7 +67,7 @@ export function wireService(
     stream: {
       'api.command': async (stream, request, context) => {
         const call = toApiCall(options, request, context);
-        requireCommand(call.path);
+        assertExecOrAttachPath(call.path);
         await relayCommand(stream, await handler({ ...call, upgrade: 'websocket', signal: stream.signal }));
       },
       'api.stream': async (stream, request, context) => {
@@ -83,7 +83,7 @@ export function wireService(
           return;
         }
         stream.send({ head: { code, headers }, payload: noBytes });
-        await pump(stream, body);
+        await sendBody(stream, body);
       },
     },
   };
@@ -98,7 +98,7 @@ function dropResponse(request: AbortController): never {
   throw new WireError('unavailable', 'the answer was lost', { retryable: false, mayHaveExecuted: true });
 }
 
-async function pump(
+async function sendBody(
   stream: WireStream,
   body: Exclude<Awaited<ReturnType<ApiHandler>>['body'], Uint8Array>,
 ): Promise<void> {
@@ -124,11 +124,11 @@ function toApiCall(options: TraceDependencies, message: Message, context: Reques
   };
   for (const [name, value] of Object.entries(isRecord(head.headers) ? head.headers : {}))
     headers[name.toLowerCase()] = Array.isArray(value) ? value.map(String) : String(value);
-  const parsed: Query = query;
+  const parsedQuery: Query = query;
   const requestHead = {
     method,
     path: head.path,
-    query: parsed,
+    query: parsedQuery,
     remoteHost: context.remote?.replace(/:\d+$/, ''),
     user,
     ...toCallHeaders(headers),

@@ -18,7 +18,7 @@ export class DialingAgent extends Agent {
   }
 
   /** Closes idle connections now. Busy connections close when their requests finish. */
-  retire(): void {
+  drain(): void {
     this.maxFreeSockets = 0;
     for (const socket of Object.values(this.freeSockets).flat()) socket?.destroy();
   }

@@ -56,10 +56,10 @@ export async function postReview(
     ...(service && (await resolveService(lookup, service).catch(rejectWithUrl))),
   };
   let reply = await callWebhook(target, body).catch(rejectWithUrl);
-  for (let redirectCount = 1, redirectUrl = redirectOf(reply, url); redirectUrl !== undefined; redirectCount += 1) {
+  for (let redirectCount = 1, redirectUrl = redirectTarget(reply, url); redirectUrl !== undefined; redirectCount += 1) {
     if (redirectCount === redirectsMax) throw new Error(`Post "${reply.location}": stopped after ${redirectCount} redirects`);
     reply = await callWebhook({ ...target, url: redirectUrl }, body).catch(rejectWithUrl);
-    redirectUrl = redirectOf(reply, redirectUrl);
+    redirectUrl = redirectTarget(reply, redirectUrl);
   }
   const { code, text, contentType = 'application/json' } = reply;
   if (code < 200 || code > 206) throw new Error(failureMessage(reply));
@@ -72,7 +72,7 @@ export async function postReview(
  * Returns the target of a same-origin redirect, which web frameworks use to add or remove a trailing slash.
  * Redirects to other servers are not followed.
  */
-function redirectOf({ code, location }: WebhookReply, requestUrl: string): string | undefined {
+function redirectTarget({ code, location }: WebhookReply, requestUrl: string): string | undefined {
   if ((code !== 307 && code !== 308) || !location || !URL.canParse(location, requestUrl)) return undefined;
   const { origin, href } = new URL(location, requestUrl);
   return origin === new URL(requestUrl).origin ? href : undefined;

@@ -54,28 +54,28 @@ export class WebhookConnections {
     const url = new URL(target.url);
     const deadlineMs = performance.now() + target.timeoutMs;
     for (let attempt = 1; ; attempt += 1) {
-      const pool = this.#poolFor(url, target);
+      const pool = this.#getOrCreatePool(url, target);
       try {
         const reply = await post(pool.agent, url, body, deadlineMs - performance.now());
         await this.#batcher.join();
         return reply;
       } catch (error) {
         // The other connections probably lead to the same dead server.
-        this.#retire(pool);
+        this.#closePool(pool);
         if (attempt > 1 || !(error instanceof StaleConnectionError)) throw error;
       }
     }
   };
 
   close(): void {
-    for (const pool of this.#pools) this.#retire(pool);
+    for (const pool of this.#pools) this.#closePool(pool);
   }
 
-  #poolFor(url: URL, target: WebhookTarget): Pool {
+  #getOrCreatePool(url: URL, target: WebhookTarget): Pool {
     const nowMs = performance.now();
     const serverKey = `${url.host} ${target.connectTo?.host} ${target.connectTo?.port} ${target.endpointsVersion}`;
     for (const pool of this.#pools)
-      if (pool.expiresAtMs < nowMs || this.#pools.size > poolsMax) this.#retire(pool);
+      if (pool.expiresAtMs < nowMs || this.#pools.size > poolsMax) this.#closePool(pool);
       else if (pool.serverKey === serverKey && pool.target.caPem === target.caPem) return pool;
     const secureContext = secureContextOf(target);
     const pool = {
@@ -88,9 +88,9 @@ export class WebhookConnections {
     return pool;
   }
 
-  #retire(pool: Pool): void {
+  #closePool(pool: Pool): void {
     this.#pools.delete(pool);
-    pool.agent.retire();
+    pool.agent.drain();
   }
 }
 
@@ -111,10 +111,10 @@ async function dialTls(
   secureContext: SecureContext,
 ): Promise<TLSSocket> {
   const name = hostname.replace(/^\[|\]$/g, '');
-  const plain = await openConnection(connectTo ?? { host: name, port: Number(port || 443) });
+  const plainSocket = await openConnection(connectTo ?? { host: name, port: Number(port || 443) });
   return new Promise((resolve, reject) => {
     const socket = connect({
-      socket: plain,
+      socket: plainSocket,
       host: name,
       ...(isIP(name) ? {} : { servername: name }),
       secureContext,
@@ -125,10 +125,10 @@ async function dialTls(
       () => socket.destroy(new Error('net/http: TLS handshake timeout')),
       connectTimeoutMs,
     ).unref();
-    plain.on('error', (error) => socket.destroy(error));
+    plainSocket.on('error', (error) => socket.destroy(error));
     socket.on('error', reject).once('close', () => {
       clearTimeout(timer);
-      plain.destroy();
+      plainSocket.destroy();
     });
     socket.once('secureConnect', () => {
       clearTimeout(timer);
@@ -167,12 +167,12 @@ function post(
       fail(httpRequest.reusedSocket ? new StaleConnectionError(text) : new Error(text));
     });
     httpRequest.on('response', (response) => {
-      const pieces: Buffer[] = [];
+      const chunks: Buffer[] = [];
       let length = 0;
-      response.on('data', (piece: Buffer) => {
-        length += piece.length;
+      response.on('data', (chunk: Buffer) => {
+        length += chunk.length;
         if (length > responseBytesMax) fail(new Error(`an answer of more than ${responseBytesMax} bytes`));
-        else pieces.push(piece);
+        else chunks.push(chunk);
       });
       response.on('error', () => fail(new Error('unexpected EOF')));
       response.on('end', () => {
@@ -180,7 +180,7 @@ function post(
         const { 'content-type': contentType, location } = response.headers;
         resolve({
           code: response.statusCode ?? 0,
-          text: Buffer.concat(pieces).toString(),
+          text: Buffer.concat(chunks).toString(),
           contentType,
           location,
         });

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { commonNameAttribute, encodeInAllStringTypes, organizationAttribute, createCsr, tlv } from '../auth/certificate-requests.js';
-import { type ApiResult, eventually, readyServer } from '../harness.js';
+import { type ApiResult, eventually, startReadyServer } from '../harness.js';
 
 const v1 = '/api/v1/namespaces/default';
 const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
@@ -12,7 +12,7 @@ const makePod = (name: string, spec: object = {}, containerFields: object = {}) 
 const codeAndMessage = (response: ApiResult) => `${response.code} ${response.at('message')}`;
 
 t.test('admission', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const { call } = server;
   const create = async (path: string, body: object) => {
@@ -69,16 +69,16 @@ t.test('admission', async (t) => {
         'LimitRanger plugin set: cpu, memory request for container c; cpu, memory limit for container c',
     });
     t.match(createResponse.at('status.qosClass'), 'Burstable', 'the QoS class reflects the defaults');
-    const rejectionOf = async (requests: object, containerLimits: object) =>
+    const tryCreatePod = async (requests: object, containerLimits: object) =>
       codeAndMessage(
         await call('POST', podsPath('limited'), { body: makePod('x', {}, { resources: { requests, limits: containerLimits } }) }),
       );
     t.equal(
-      await rejectionOf({ cpu: '1', memory: '1Mi' }, { cpu: '2', memory: '2Mi' }),
+      await tryCreatePod({ cpu: '1', memory: '1Mi' }, { cpu: '2', memory: '2Mi' }),
       '403 pods "x" is forbidden: [minimum memory usage per Container is 4Mi, but request is 1Mi, maximum cpu usage per Container is 1, but limit is 2, maximum cpu usage per Pod is 1500m, but limit is 2]',
     );
     t.equal(
-      await rejectionOf({ cpu: '100m' }, { cpu: '600m' }),
+      await tryCreatePod({ cpu: '100m' }, { cpu: '600m' }),
       '403 pods "x" is forbidden: cpu max limit to request ratio per Container is 5, but provided ratio is 6.000000',
     );
     const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '3Gi' } } };
@@ -136,14 +136,14 @@ t.test('admission', async (t) => {
       codeAndMessage(await call('POST', priorityClassesPath, { body: { ...lowPriorityClass, metadata: { name: 'again' } } })),
       '403 priorityclasses.scheduling.k8s.io "again" is forbidden: PriorityClass low is already marked as default. Only one default can exist',
     );
-    const rejectionOf = async (spec: object) =>
+    const tryCreatePod = async (spec: object) =>
       codeAndMessage(await call('POST', podsPath(), { body: makePod('x', spec) }));
     t.equal(
-      await rejectionOf({ priorityClassName: 'none' }),
+      await tryCreatePod({ priorityClassName: 'none' }),
       '403 pods "x" is forbidden: no PriorityClass with name none was found',
     );
     t.equal(
-      await rejectionOf({ priority: 7 }),
+      await tryCreatePod({ priority: 7 }),
       '403 pods "x" is forbidden: the integer value of priority (7) must not be provided in pod spec; priority admission controller computed -5 from the given PriorityClass name',
     );
     await call('DELETE', `${priorityClassesPath}/low`);
@@ -202,10 +202,10 @@ t.test('admission', async (t) => {
       return response.at('spec.ingressClassName') === 'web';
     });
 
-    const runtimes = '/apis/node.k8s.io/v1/runtimeclasses';
+    const runtimeClassesPath = '/apis/node.k8s.io/v1/runtimeclasses';
     const overhead = { podFixed: { memory: '10Mi' } };
     const scheduling = { nodeSelector: { sandbox: 'yes' } };
-    await create(runtimes, { metadata: { name: 'vm' }, handler: 'vm', overhead, scheduling });
+    await create(runtimeClassesPath, { metadata: { name: 'vm' }, handler: 'vm', overhead, scheduling });
     const vmPod = await call('POST', podsPath(), { body: makePod('vm', { runtimeClassName: 'vm' }) });
     t.match(vmPod.at('spec'), { overhead: { memory: '10Mi' }, nodeSelector: { sandbox: 'yes' } });
     t.equal(
@@ -217,11 +217,11 @@ t.test('admission', async (t) => {
   t.test('PodSecurity rejects and warns as configured by the labels of the namespace', async (t) => {
     const modeLabel = (mode: string) => `pod-security.kubernetes.io/${mode}`;
     await createNamespace('strict', { [modeLabel('enforce')]: 'baseline', [modeLabel('warn')]: 'restricted' });
-    const rejected = await call('POST', podsPath('strict'), {
+    const rejectedResponse = await call('POST', podsPath('strict'), {
       body: makePod('x', { hostNetwork: true, hostPID: true }, { securityContext: { privileged: true } }),
     });
     t.equal(
-      codeAndMessage(rejected),
+      codeAndMessage(rejectedResponse),
       '403 pods "x" is forbidden: violates PodSecurity "baseline:latest": host namespaces (hostNetwork=true, hostPID=true), privileged (container "c" must not set securityContext.privileged=true)',
     );
     t.equal(
@@ -243,15 +243,15 @@ t.test('admission', async (t) => {
     const createResponse = await call('POST', '/apis/apps/v1/namespaces/strict/deployments', { body: deployment });
     t.equal(createResponse.code, 201);
     t.match(createResponse.headers.warning, /would violate PodSecurity/, 'a workload gets only a warning');
-    const raised = await call('PATCH', '/api/v1/namespaces/strict', {
+    const enforceResponse = await call('PATCH', '/api/v1/namespaces/strict', {
       body: { metadata: { labels: { [modeLabel('enforce')]: 'restricted' } } },
       headers: mergePatchHeaders,
     });
-    const [rule, podWarning] = [
+    const [summaryWarning, podWarning] = [
       'existing pods in namespace "strict" violate the new PodSecurity enforce level "restricted:latest"',
       'y: allowPrivilegeEscalation != false, unrestricted capabilities, runAsNonRoot != true, seccompProfile',
     ];
-    t.equal(raised.headers.warning, `299 - ${JSON.stringify(rule)}, 299 - ${JSON.stringify(podWarning)}`);
+    t.equal(enforceResponse.headers.warning, `299 - ${JSON.stringify(summaryWarning)}, 299 - ${JSON.stringify(podWarning)}`);
     t.match(
       codeAndMessage(
         await call('POST', '/api/v1/namespaces', {

@@ -20,7 +20,7 @@ import { pick } from '../harness.js';
 
 /** These files test extensions that Kubernetes does not have. */
 const unsupportedExtensions = new Set(['block_ext', 'encoders_ext']);
-const protobufMessages =
+const protobufMessagePattern =
   /TestAllTypes|google\.protobuf\.(?!Timestamp|Duration)|proto\.|NestedEnum|TestRequired|GlobalEnum/;
 /**
  * Some of these tests are expected to fail: Kubernetes formats strings like version 2 of cel-go's strings
@@ -109,7 +109,7 @@ function parseValue(json: unknown): Value {
 }
 
 /** Returns undefined if the test passes, and otherwise what went wrong. Throws NotApplicable. */
-function problemOf(test: Json): string | undefined {
+function runCase(test: Json): string | undefined {
   const variables: Record<string, Type> = {};
   for (const declaration of listAt(test, 'typeEnv')) {
     if (pick(declaration, 'ident') === undefined) throw new NotApplicable();
@@ -121,8 +121,8 @@ function problemOf(test: Json): string | undefined {
     variables[name] ??= types.dyn;
   }
   const expectsError = test.evalError !== undefined || test.anyEvalErrors !== undefined;
-  const result = test.value ?? pick(test, 'typedResult.result');
-  const expectedValue = result === undefined ? true : parseValue(result);
+  const expectedJson = test.value ?? pick(test, 'typedResult.result');
+  const expectedValue = expectedJson === undefined ? true : parseValue(expectedJson);
   try {
     const program = new CelEnvironment({ variables, allowsMixedTypes: true }).compile(String(test.expr));
     if (test.checkOnly === true) return undefined;
@@ -138,19 +138,19 @@ function problemOf(test: Json): string | undefined {
 }
 
 t.test('the CEL evaluator passes the cel-spec conformance tests', async (t) => {
-  let passed = 0;
+  let passedCount = 0;
   const failures: string[] = [];
   const visit = (suite: Suite, path: readonly string[]): void => {
     for (const childSuite of suite.suites ?? []) visit(childSuite, [...path, childSuite.name]);
     for (const { original } of suite.tests ?? []) {
       const isUnsupported =
-        unsupportedExtensions.has(path[0] ?? '') || protobufMessages.test(JSON.stringify(original));
+        unsupportedExtensions.has(path[0] ?? '') || protobufMessagePattern.test(JSON.stringify(original));
       // Kubernetes always type-checks expressions, and sets no CEL container (a namespace for names).
       if (isUnsupported || original.disableCheck === true || original.container !== undefined) continue;
       const name = [...path, original.name].join('/');
       try {
-        const problem = problemOf(original);
-        if (problem === undefined) passed += 1;
+        const problem = runCase(original);
+        if (problem === undefined) passedCount += 1;
         else failures.push(`${name}: ${original.expr}: ${problem}`);
       } catch (error) {
         if (!(error instanceof NotApplicable)) throw error;
@@ -163,5 +163,5 @@ t.test('the CEL evaluator passes the cel-spec conformance tests', async (t) => {
     [],
   );
   t.equal(failures.length, expectedFormatFailures);
-  t.ok(passed > 1_400, `${passed} passed`);
+  t.ok(passedCount > 1_400, `${passedCount} passed`);
 });

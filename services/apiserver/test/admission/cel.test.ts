@@ -39,7 +39,7 @@ const fields: Record<string, Schema> = {
 
 type Rule = NonNullable<Schema['x-kubernetes-validations']>[number];
 
-function rulesFor(rule: string, overrides: Partial<Rule> = {}) {
+function compileSpecRule(rule: string, overrides: Partial<Rule> = {}) {
   const spec: Schema = {
     type: 'object',
     properties: fields,
@@ -52,7 +52,7 @@ function rulesFor(rule: string, overrides: Partial<Rule> = {}) {
  * Compiles the rule and validates `spec` with it. Returns the errors, or an empty string if the rule passes.
  */
 function errorText(rule: string, spec: unknown, oldSpec?: unknown, overrides?: Partial<Rule>): string {
-  const compiledRules = rulesFor(rule, overrides);
+  const compiledRules = compileSpecRule(rule, overrides);
   if (compiledRules.errors.length > 0)
     return compiledRules.errors.map(({ field, message }) => `${field}: ${message}`).join('; ');
   const oldObject = oldSpec === undefined ? undefined : { spec: oldSpec };
@@ -61,7 +61,7 @@ function errorText(rule: string, spec: unknown, oldSpec?: unknown, overrides?: P
 }
 
 /** Rules that are true for the given spec. */
-const passing: readonly (readonly [rule: string, spec: object])[] = [
+const passingRules: readonly (readonly [rule: string, spec: object])[] = [
   ['self.a < self.b', { a: 1, b: 2 }],
   ['self.a + 1 == self.b && self.b - 1 == self.a', { a: 1, b: 2 }],
   ['self.b % 2 == 0 && self.b / 2 == 5 && -self.a == -1', { a: 1, b: 10 }],
@@ -195,7 +195,7 @@ const passing: readonly (readonly [rule: string, spec: object])[] = [
 ];
 
 t.test('rules that evaluate to true accept the object', async (t) => {
-  for (const [rule, spec] of passing) t.equal(errorText(rule, spec), '', rule);
+  for (const [rule, spec] of passingRules) t.equal(errorText(rule, spec), '', rule);
 });
 
 const rulePath = 'schema.properties[spec].x-kubernetes-validations[0]';
@@ -223,9 +223,9 @@ t.test('rules that evaluate to false reject the object', async (t) => {
   for (const [rule, spec, expected] of failingRules) t.equal(errorText(rule, spec), expected, rule);
 });
 
-const invalidRuleError = (rule: string, reason: string) => `${rulePath}.rule: Invalid value: ${quoted(rule)}: ${reason}`;
+const invalidRuleError = (rule: string, reason: string) => `${rulePath}.rule: Invalid value: ${ruleAsGoJson(rule)}: ${reason}`;
 /** Formats a rule as Kubernetes prints its Go struct in validation errors. */
-const quoted = (Rule: string, MessageExpression = '') =>
+const ruleAsGoJson = (Rule: string, MessageExpression = '') =>
   JSON.stringify({
     Rule,
     Message: '',
@@ -274,7 +274,7 @@ const rejectedRules: readonly (readonly [rule: string, expected: string, more?: 
   ['self.a', invalidRuleError('self.a', 'cel expression must evaluate to a bool')],
   [
     'true',
-    `${rulePath}.messageExpression: Invalid value: ${quoted('true', '1 + 1')}: messageExpression must evaluate to a string`,
+    `${rulePath}.messageExpression: Invalid value: ${ruleAsGoJson('true', '1 + 1')}: messageExpression must evaluate to a string`,
     { messageExpression: '1 + 1' },
   ],
   [
@@ -429,11 +429,11 @@ t.test('rules that could take too long are refused', async (t) => {
   t.strictSame(costErrorsOf({ items: { ...stringSchema, maxLength: 10 }, maxItems: 100 }, nestedExpression), []);
   const intOrStringList = { items: { 'x-kubernetes-int-or-string': true }, maxItems: 10 };
   t.strictSame(costErrorsOf(intOrStringList, "self.l.all(x, type(x) == string ? x == '100%' : x == 1)"), []);
-  for (const parse of ['quantity', 'ip', 'cidr'])
+  for (const parserName of ['quantity', 'ip', 'cidr'])
     t.strictSame(
-      costErrorsOf({ items: stringSchema, maxItems: 2 }, `${parse}(self.l[0]) == ${parse}(self.l[1])`),
+      costErrorsOf({ items: stringSchema, maxItems: 2 }, `${parserName}(self.l[0]) == ${parserName}(self.l[1])`),
       [],
-      parse,
+      parserName,
     );
   t.strictSame(
     costErrorsOf({ items: integerSchema }, 'self.l.all(x, x > 0)'),

@@ -1,11 +1,11 @@
 import t from 'tap';
 import { eventually, pick, type TestServer } from '../harness.js';
-import { codeAndMessage, makeWebhook, configMapsPath, mutatingConfigsPath, patchOf, withHooks } from './webhook-support.js';
+import { codeAndMessage, makeWebhook, configMapsPath, mutatingConfigsPath, patchResponse, withHooks } from './webhook-support.js';
 
 const atomicError =
   'error applying patch: invalid ApplyConfiguration: may not mutate atomic arrays, maps or structs';
 
-const registration = '/apis/admissionregistration.k8s.io/v1';
+const admissionApiPath = '/apis/admissionregistration.k8s.io/v1';
 const ruleForCreates = { apiGroups: ['*'], apiVersions: ['*'], operations: ['CREATE'] };
 const hpasPath = '/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers';
 const setLabel = (key: string, value: string) =>
@@ -170,7 +170,7 @@ t.test('mutating policies apply through their bindings', async (t) => {
   const { call } = server;
   const createObject = makeObjectCreator(server);
   hooks.handlers.set('/copies', ({ object }) =>
-    patchOf([{ op: 'add', path: '/data/hook', value: `saw ${String(pick(object, 'data.copy'))}` }]),
+    patchResponse([{ op: 'add', path: '/data/hook', value: `saw ${String(pick(object, 'data.copy'))}` }]),
   );
   await createObject(configMapsPath, { metadata: { name: 'params' }, data: { x: 'p' } });
   await createObject(mutatingConfigsPath, {
@@ -185,9 +185,9 @@ t.test('mutating policies apply through their bindings', async (t) => {
       }));
       const matchConstraints = { resourceRules: [{ ...ruleForCreates, resources: ['configmaps'] }] };
       const spec = { matchConstraints, reinvocationPolicy: 'Never', mutations, ...overrides };
-      await createObject(`${registration}/mutatingadmissionpolicies`, { metadata: { name }, spec });
+      await createObject(`${admissionApiPath}/mutatingadmissionpolicies`, { metadata: { name }, spec });
       const matchResources = { objectSelector: { matchLabels: { row: String(caseIndex) } } };
-      await createObject(`${registration}/mutatingadmissionpolicybindings`, {
+      await createObject(`${admissionApiPath}/mutatingadmissionpolicybindings`, {
         metadata: { name },
         spec: { policyName: name, matchResources, ...binding },
       });
@@ -256,7 +256,7 @@ t.test('invalid policies are rejected', async (t) => {
       ...overrides,
     };
     const body = { metadata: { name: 'wrong' }, spec };
-    const response = await server.call('POST', `${registration}/mutatingadmissionpolicies`, { body });
+    const response = await server.call('POST', `${admissionApiPath}/mutatingadmissionpolicies`, { body });
     t.equal(
       codeAndMessage(response),
       `422 MutatingAdmissionPolicy.admissionregistration.k8s.io "wrong" is invalid: ${expectedError}`,
@@ -283,26 +283,26 @@ t.test('a policy for v1 of a custom resource also mutates updates through v2', a
   const resourceRules = [
     { apiGroups: ['example.com'], apiVersions: ['v1'], operations: ['UPDATE'], resources: ['labs'] },
   ];
-  const policy = async (name: string, expression: string) => {
+  const createBoundPolicy = async (name: string, expression: string) => {
     const mutations = [{ patchType: 'ApplyConfiguration', applyConfiguration: { expression } }];
-    await createObject(`${registration}/mutatingadmissionpolicies`, {
+    await createObject(`${admissionApiPath}/mutatingadmissionpolicies`, {
       metadata: { name },
       spec: { matchConstraints: { resourceRules }, reinvocationPolicy: 'Never', mutations },
     });
     const body = { metadata: { name }, spec: { policyName: name } };
-    await createObject(`${registration}/mutatingadmissionpolicybindings`, body);
+    await createObject(`${admissionApiPath}/mutatingadmissionpolicybindings`, body);
   };
   const labsPath = '/apis/example.com/v2/labs';
   await eventually('the definition is served', async () => (await call('GET', labsPath)).code === 200);
   const lab = { apiVersion: 'example.com/v2', kind: 'Lab', metadata: { name: 'a' }, spec: { size: 1 } };
   await createObject(labsPath, lab);
-  await policy('grows', 'Object{spec: Object.spec{size: oldObject.spec.size + object.spec.size}}');
+  await createBoundPolicy('grows', 'Object{spec: Object.spec{size: oldObject.spec.size + object.spec.size}}');
   const headers = { 'content-type': 'application/merge-patch+json' };
   const update = () =>
     call('PATCH', `${labsPath}/a`, { body: { spec: { size: 5 } }, headers, query: { dryRun: 'All' } });
   await eventually('the policy is in effect', async () => (await update()).at('spec.size') === 6);
   t.equal((await update()).at('apiVersion'), 'example.com/v2');
-  await policy('tags', 'Object{spec: Object.spec{tags: ["a"]}}');
+  await createBoundPolicy('tags', 'Object{spec: Object.spec{tags: ["a"]}}');
   const expectedError = `${denialPrefix('tags')} ${atomicError}: .spec.tags`;
   await eventually('atomic lists are refused', async () => codeAndMessage(await update()) === expectedError);
 });

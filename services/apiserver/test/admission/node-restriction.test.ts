@@ -1,6 +1,6 @@
 import t from 'tap';
 import type { UserInfo } from '../../src/index.js';
-import { eventually, readyServer } from '../harness.js';
+import { eventually, startReadyServer } from '../harness.js';
 
 const nodeUser = (name: string): UserInfo => ({
   name: `system:node:${name}`,
@@ -12,38 +12,38 @@ const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
 
 /** https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/#noderestriction */
 t.test('a kubelet may write its own objects only', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const { call } = server;
   const podsPath = '/api/v1/namespaces/default/pods';
   const messageOf = async (response: ReturnType<typeof call>) => (await response).at('message');
-  const registered = await call('POST', '/api/v1/nodes', {
+  const registration = await call('POST', '/api/v1/nodes', {
     ...asNode1,
     body: { metadata: { name: 'node-1' } },
   });
-  const nodeUid = registered.at('metadata.uid');
+  const nodeUid = registration.at('metadata.uid');
 
   t.test('a kubelet may create its Node, without role labels and without changing taints', async (t) => {
-    t.equal(registered.code, 201);
+    t.equal(registration.code, 201);
     const createNode = (name: string, labels: object = {}) =>
       messageOf(call('POST', '/api/v1/nodes', { ...asNode1, body: { metadata: { name, labels } } }));
     t.equal(
       await createNode('node-2'),
       'nodes "node-2" is forbidden: node "node-1" is not allowed to modify node "node-2"',
     );
-    const patch = (body: object, path = '/api/v1/nodes/node-1') =>
+    const patchNode = (body: object, path = '/api/v1/nodes/node-1') =>
       call('PATCH', path, { ...asNode1, headers: mergePatchHeaders, body });
-    t.equal((await patch({ metadata: { labels: { 'kubernetes.io/os': 'linux', mine: 'yes' } } })).code, 200);
+    t.equal((await patchNode({ metadata: { labels: { 'kubernetes.io/os': 'linux', mine: 'yes' } } })).code, 200);
     const labels = { 'node-restriction.kubernetes.io/zone': 'a', 'x.k8s.io/y': 'b' };
     t.equal(
-      await messageOf(patch({ metadata: { labels } })),
+      await messageOf(patchNode({ metadata: { labels } })),
       'nodes "node-1" is forbidden: is not allowed to modify labels: node-restriction.kubernetes.io/zone, x.k8s.io/y',
     );
     t.equal(
-      await messageOf(patch({ spec: { taints: [] } })),
+      await messageOf(patchNode({ spec: { taints: [] } })),
       'nodes "node-1" is forbidden: node "node-1" is not allowed to modify taints',
     );
-    t.equal((await patch({ status: { phase: 'Running' } }, '/api/v1/nodes/node-1/status')).code, 200);
+    t.equal((await patchNode({ status: { phase: 'Running' } }, '/api/v1/nodes/node-1/status')).code, 200);
     const otherNodeResponse = await call('PATCH', '/api/v1/nodes/node-1/status', {
       ...asNode2,
       headers: mergePatchHeaders,

@@ -3,17 +3,17 @@ import { EvaluationError, fromJson, LazyMap } from '@kubelab/api/cel';
 import t from 'tap';
 import { evaluatePolicy } from '../../src/admission/dynamic/policies.js';
 import {
-  policyBudget,
+  createPolicyBudget,
   policyExpressions,
   withVariables,
 } from '../../src/admission/dynamic/policy-expressions.js';
-import { type ApiResult, eventually, pick, readyServer } from '../harness.js';
+import { type ApiResult, eventually, pick, startReadyServer } from '../harness.js';
 
 /** ValidatingAdmissionPolicy (KEP-3488). */
 const codeAndMessage = (response: ApiResult) => `${response.code} ${response.at('message')}`;
-const registration = '/apis/admissionregistration.k8s.io/v1';
-const policies = `${registration}/validatingadmissionpolicies`;
-const bindingsPath = `${registration}/validatingadmissionpolicybindings`;
+const admissionApiPath = '/apis/admissionregistration.k8s.io/v1';
+const policiesPath = `${admissionApiPath}/validatingadmissionpolicies`;
+const bindingsPath = `${admissionApiPath}/validatingadmissionpolicybindings`;
 const configMapsPath = '/api/v1/namespaces/default/configmaps';
 const matchRules = (resources: string[], operations: string[] = ['CREATE', 'UPDATE']) => ({
   resourceRules: [{ apiGroups: ['*'], apiVersions: ['*'], operations, resources }],
@@ -27,7 +27,7 @@ const celBindings = (object: unknown, overrides: object = {}) => ({
   params: null,
   ...overrides,
 });
-const policy = (spec: object): ValidatingAdmissionPolicy => ({
+const makePolicy = (spec: object): ValidatingAdmissionPolicy => ({
   apiVersion: 'admissionregistration.k8s.io/v1',
   kind: 'ValidatingAdmissionPolicy',
   metadata: { name: 'p' },
@@ -127,7 +127,7 @@ t.test('a policy accepts or denies an object', async (t) => {
     ],
   ];
   for (const [name, spec, expected] of cases) {
-    const denials = evaluatePolicy(policy(spec), celBindings(object)).map(
+    const denials = evaluatePolicy(makePolicy(spec), celBindings(object)).map(
       ({ reason, message }) => `${reason} ${message}`,
     );
     t.equal(denials.length, expected.length, `${name}: ${denials.join('; ')}`);
@@ -140,23 +140,23 @@ t.test('the expressions of a policy share a cost limit', async (t) => {
   const expression = 'object.numbers.all(a, object.numbers.all(b, a + b >= 0))';
   const message =
     'validation failed due to running out of cost budget, no further validation rules will be run';
-  const repeated = <T>(count: number, make: (index: number) => T) =>
+  const makeArray = <T>(count: number, make: (index: number) => T) =>
     Array.from({ length: count }, (_, index) => make(index));
-  const variables = repeated(40, (index) => ({ name: `v${index}`, expression }));
+  const variables = makeArray(40, (index) => ({ name: `v${index}`, expression }));
   const uses = variables.map(({ name }) => ({ name, expression: `variables.${name}` }));
   const validations = [{ expression: 'true' }];
   const cases = {
-    validations: { validations: repeated(40, () => ({ expression })) },
+    validations: { validations: makeArray(40, () => ({ expression })) },
     variables: { variables, validations: uses },
-    conditions: { validations, matchConditions: repeated(10, (index) => ({ name: `c${index}`, expression })) },
+    conditions: { validations, matchConditions: makeArray(10, (index) => ({ name: `c${index}`, expression })) },
     'variables of conditions': { variables, validations, matchConditions: uses.slice(0, 10) },
   };
   for (const [name, spec] of Object.entries(cases)) {
-    t.strictSame(evaluatePolicy(policy(spec), celBindings(object)), [{ reason: 'Invalid', message }], name);
-    t.strictSame(evaluatePolicy(policy({ ...spec, failurePolicy: 'Ignore' }), celBindings(object)), [], name);
+    t.strictSame(evaluatePolicy(makePolicy(spec), celBindings(object)), [{ reason: 'Invalid', message }], name);
+    t.strictSame(evaluatePolicy(makePolicy({ ...spec, failurePolicy: 'Ignore' }), celBindings(object)), [], name);
   }
   t.strictSame(
-    evaluatePolicy(policy({ validations: [{ expression }] }), celBindings(object)),
+    evaluatePolicy(makePolicy({ validations: [{ expression }] }), celBindings(object)),
     [],
     'a single expression stays within the limit',
   );
@@ -171,7 +171,7 @@ t.test('a variable is evaluated once, even if it is null or fails', async (t) =>
   };
   const object = new LazyMap(new Map(['none', 'bad'].map((name) => [name, lazyValue(name)])));
   const variables = ['none', 'bad'].map((name) => ({ name, expression: `object.${name}` }));
-  const budget = policyBudget();
+  const budget = createPolicyBudget();
   const scope = withVariables(variables, { object }, budget);
   t.equal(policyExpressions.evaluate('variables.none == variables.none', scope, budget), true);
   t.equal(policyExpressions.evaluate('variables.bad || variables.bad || true', scope, budget), true);
@@ -182,10 +182,10 @@ t.test('a variable is evaluated once, even if it is null or fails', async (t) =>
 });
 
 t.test('expressions are type-checked against the schemas of the matched kinds', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const { call } = server;
-  const rule = (apiGroups: string[], resources: string[]) => ({
+  const resourceRule = (apiGroups: string[], resources: string[]) => ({
     apiGroups,
     apiVersions: ['v1'],
     operations: ['*'],
@@ -201,15 +201,15 @@ t.test('expressions are type-checked against the schemas of the matched kinds', 
   ];
   const spec = {
     matchConstraints: {
-      resourceRules: [rule(['apps'], ['deployments', 'deployments/scale']), rule(['*'], ['pods'])],
+      resourceRules: [resourceRule(['apps'], ['deployments', 'deployments/scale']), resourceRule(['*'], ['pods'])],
     },
     paramKind: { apiVersion: 'v1', kind: 'ConfigMap' },
     variables: [{ name: 'replicas', expression: 'object.spec.replicas' }],
     validations: expressions.map((expression) => ({ expression, messageExpression: '"a"' })),
   };
-  const createResponse = await call('POST', policies, { body: { metadata: { name: 'typed' }, spec } });
+  const createResponse = await call('POST', policiesPath, { body: { metadata: { name: 'typed' }, spec } });
   t.equal(createResponse.code, 201, codeAndMessage(createResponse));
-  const readStatus = async () => (await call('GET', `${policies}/typed`)).at('status');
+  const readStatus = async () => (await call('GET', `${policiesPath}/typed`)).at('status');
   await eventually('the policy is type-checked', async () => pick(await readStatus(), 'observedGeneration') === 1);
   const caretLine = (column: number) => `\n | ${'.'.repeat(column - 1)}^\n`;
   const warning = (index: number, column: number, text: string) => ({
@@ -226,7 +226,7 @@ t.test('expressions are type-checked against the schemas of the matched kinds', 
       ],
     },
   });
-  await call('PATCH', `${policies}/typed`, {
+  await call('PATCH', `${policiesPath}/typed`, {
     headers: { 'content-type': 'application/merge-patch+json' },
     body: { spec: { validations: [{ expression: 'object.spec.replicas > 1' }] } },
   });
@@ -237,7 +237,7 @@ t.test('expressions are type-checked against the schemas of the matched kinds', 
 });
 
 t.test('policies and bindings', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const { call } = server;
   const create = async (path: string, body: object) => {
@@ -254,7 +254,7 @@ t.test('policies and bindings', async (t) => {
     const validations = [
       { expression: '!has(object.data.bad)', message: 'no bad things', reason: 'Forbidden' },
     ];
-    await create(policies, {
+    await create(policiesPath, {
       metadata: { name: 'good' },
       spec: { matchConstraints: matchRules(['configmaps']), validations },
     });
@@ -302,7 +302,7 @@ t.test('policies and bindings', async (t) => {
         },
       ],
     };
-    await create(policies, { metadata: { name: 'few' }, spec });
+    await create(policiesPath, { metadata: { name: 'few' }, spec });
     const paramRef = { name: 'limits', parameterNotFoundAction: 'Deny' };
     await create(bindingsPath, {
       metadata: { name: 'few' },
@@ -333,7 +333,7 @@ t.test('policies and bindings', async (t) => {
       { expression: "authorizer.path('/healthz').check('get').allowed()", message: 'no health' },
       { expression: `authorizer.serviceAccount('default', 'x').${deletePodsCheck}`, message: 'the account may not' },
     ];
-    await create(policies, {
+    await create(policiesPath, {
       metadata: { name: 'rights' },
       spec: { matchConstraints: matchRules(['endpoints']), validations },
     });
@@ -378,7 +378,7 @@ t.test('policies and bindings', async (t) => {
     ];
     for (const [spec, text] of cases) {
       const body = { metadata: { name: 'wrong' }, spec: { matchConstraints: matchRules(['pods']), ...spec } };
-      const response = await call('POST', policies, { body });
+      const response = await call('POST', policiesPath, { body });
       t.equal(response.code, 422);
       t.match(codeAndMessage(response), text);
     }

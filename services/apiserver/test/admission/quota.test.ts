@@ -1,5 +1,5 @@
 import t from 'tap';
-import { type ApiResult, eventually, pick, readyServer, type TestServer } from '../harness.js';
+import { type ApiResult, eventually, pick, startReadyServer, type TestServer } from '../harness.js';
 
 const namespacePath = '/api/v1/namespaces/default';
 const makeContainer = (requests: object = {}, limits: object = {}) => ({
@@ -44,7 +44,7 @@ const used = async (server: TestServer, name: string) =>
   (await server.call('GET', `${namespacePath}/resourcequotas/${name}`)).at('status.used');
 
 t.test("quotas charge resources, and their errors match Kubernetes' messages", async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const { call } = server;
   const hard = {
@@ -67,37 +67,37 @@ t.test("quotas charge resources, and their errors match Kubernetes' messages", a
       'services.nodeports': '0',
     },
   );
-  const post = (resource: string, body: object, query = {}) => call('POST', `${namespacePath}/${resource}`, { body, query });
+  const createResource = (resource: string, body: object, query = {}) => call('POST', `${namespacePath}/${resource}`, { body, query });
 
   t.equal(
-    codeAndMessage(await post('pods', makePod('silent'))),
+    codeAndMessage(await createResource('pods', makePod('silent'))),
     '403 pods "silent" is forbidden: failed quota: q: must specify limits.memory for: c; requests.cpu for: c',
   );
   const requestsAndLimits = [{ cpu: '600m' }, { memory: '600Mi' }] as const;
-  t.equal((await post('pods', makePod('trial', ...requestsAndLimits), { dryRun: 'All' })).code, 201);
+  t.equal((await createResource('pods', makePod('trial', ...requestsAndLimits), { dryRun: 'All' })).code, 201);
   t.match(await used(server, 'q'), { pods: '0' }, 'a dry run is not charged');
-  t.equal((await post('pods', makePod('a', ...requestsAndLimits))).code, 201);
+  t.equal((await createResource('pods', makePod('a', ...requestsAndLimits))).code, 201);
   t.match(await used(server, 'q'), { pods: '1', 'requests.cpu': '600m', 'limits.memory': '600Mi' });
   t.equal(
-    codeAndMessage(await post('pods', makePod('b', ...requestsAndLimits))),
+    codeAndMessage(await createResource('pods', makePod('b', ...requestsAndLimits))),
     '403 pods "b" is forbidden: exceeded quota: q, requested: limits.memory=600Mi,requests.cpu=600m, used: limits.memory=600Mi,requests.cpu=600m, limited: limits.memory=1Gi,requests.cpu=1',
   );
   t.equal(
-    codeAndMessage(await post('pods', makePod('a', { cpu: '1m' }, { memory: '1Mi' }))),
+    codeAndMessage(await createResource('pods', makePod('a', { cpu: '1m' }, { memory: '1Mi' }))),
     '409 pods "a" already exists',
   );
   t.match(await used(server, 'q'), { pods: '1' }, 'a failed write is not charged');
 
-  t.equal((await post('configmaps', { metadata: { name: 'one' } })).code, 201);
+  t.equal((await createResource('configmaps', { metadata: { name: 'one' } })).code, 201);
   t.equal(
-    codeAndMessage(await post('configmaps', { metadata: { name: 'two' } })),
+    codeAndMessage(await createResource('configmaps', { metadata: { name: 'two' } })),
     '403 configmaps "two" is forbidden: exceeded quota: q, requested: count/configmaps=1, used: count/configmaps=1, limited: count/configmaps=1',
   );
   const ports = [
     { name: 'a', port: 1 },
     { name: 'b', port: 2 },
   ];
-  const service = await post('services', { metadata: { name: 's' }, spec: { ports } });
+  const service = await createResource('services', { metadata: { name: 's' }, spec: { ports } });
   t.equal(service.code, 201);
   const patchResponse = await call('PATCH', `${namespacePath}/services/s`, {
     body: { spec: { type: 'NodePort' } },
@@ -109,30 +109,30 @@ t.test("quotas charge resources, and their errors match Kubernetes' messages", a
   );
   await createQuota([server], 'uncounted', { hard: { secrets: '1' } }, {});
   t.equal(
-    codeAndMessage(await post('secrets', { metadata: { name: 'x' } })),
+    codeAndMessage(await createResource('secrets', { metadata: { name: 'x' } })),
     '403 secrets "x" is forbidden: status unknown for quota: uncounted, resources: secrets',
   );
 });
 
 t.test('a quota with scopes applies only to matching pods', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const onePodLimit = { hard: { pods: '1' } };
   const matchExpressions = [{ scopeName: 'PriorityClass', operator: 'In', values: ['system-node-critical'] }];
   await createQuota([server], 'short', { ...onePodLimit, scopes: ['Terminating'] }, { pods: '1' });
   await createQuota([server], 'critical', { ...onePodLimit, scopeSelector: { matchExpressions } }, { pods: '1' });
-  const post = async (body: object) => {
+  const dryRunPod = async (body: object) => {
     const response = await server.call('POST', `${namespacePath}/pods`, { body, query: { dryRun: 'All' } });
     return response.code === 201 ? 'made' : /exceeded quota: (\w+)/.exec(String(response.at('message')))?.[1];
   };
-  t.equal(await post(makePod('a')), 'made');
-  t.equal(await post(makePod('a', {}, {}, { activeDeadlineSeconds: 5 })), 'short');
-  t.equal(await post(makePod('a', {}, {}, { priorityClassName: 'system-node-critical' })), 'critical');
+  t.equal(await dryRunPod(makePod('a')), 'made');
+  t.equal(await dryRunPod(makePod('a', {}, {}, { activeDeadlineSeconds: 5 })), 'short');
+  t.equal(await dryRunPod(makePod('a', {}, {}, { priorityClassName: 'system-node-critical' })), 'critical');
 });
 
 t.test('two apiservers and many writers never exceed a quota', async (t) => {
-  const firstServer = await readyServer();
-  const secondServer = await readyServer(firstServer.store, 'apiserver-1');
+  const firstServer = await startReadyServer();
+  const secondServer = await startReadyServer(firstServer.store, 'apiserver-1');
   t.teardown(() => secondServer.stop());
   t.teardown(() => firstServer.stop());
   const servers = [firstServer, secondServer];

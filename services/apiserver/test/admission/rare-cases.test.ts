@@ -1,11 +1,11 @@
 import { parseDocuments } from '@kubelab/api';
 import t from 'tap';
 import type { UserInfo } from '../../src/index.js';
-import { admin, eventually, readyServer } from '../harness.js';
+import { admin, eventually, startReadyServer } from '../harness.js';
 
 /** Admission edge cases. The expected responses come from Kubernetes 1.34.3. */
 
-const server = await readyServer();
+const server = await startReadyServer();
 t.teardown(() => server.stop());
 const namespacePath = '/api/v1/namespaces/default';
 const admissionApiPath = '/apis/admissionregistration.k8s.io/v1';
@@ -168,25 +168,25 @@ t.test('the selectors of access reviews are checked', async (t) => {
 });
 
 t.test('parameters need read permission, and a missing parameter denies even with Warn', async (t) => {
-  const [rbac, ada] = ['/apis/rbac.authorization.k8s.io/v1', { name: 'ada', groups: [] }];
+  const [rbacPath, ada] = ['/apis/rbac.authorization.k8s.io/v1', { name: 'ada', groups: [] }];
   await create(
-    `${rbac}/clusterroles`,
+    `${rbacPath}/clusterroles`,
     "metadata: {name: a}, rules: [{apiGroups: ['*'], resources: ['*'], verbs: [create]}]",
   );
   await create(
-    `${rbac}/clusterrolebindings`,
+    `${rbacPath}/clusterrolebindings`,
     'metadata: {name: a}, roleRef: {kind: ClusterRole, name: a}, subjects: [{kind: User, name: ada}]',
   );
   const policy = `metadata: {name: a}, spec: {paramKind: {apiVersion: v1, kind: Secret}, validations: [{expression: 'true'}],
     matchConstraints: {resourceRules: [{apiGroups: [''], apiVersions: [v1], resources: [configmaps], operations: [CREATE]}]}}`;
   const binding =
     'metadata: {name: a}, spec: {policyName: a, validationActions: [Warn], paramRef: {name: a, parameterNotFoundAction: Deny}}';
-  const [policies, bindingsPath] = [
+  const [policiesPath, bindingsPath] = [
     `${admissionApiPath}/validatingadmissionpolicies`,
     `${admissionApiPath}/validatingadmissionpolicybindings`,
   ];
-  await waitForResponse('must have "get" permission', () => send('POST', policies, policy, ada));
-  await create(policies, policy);
+  await waitForResponse('must have "get" permission', () => send('POST', policiesPath, policy, ada));
+  await create(policiesPath, policy);
   t.match(await send('POST', bindingsPath, binding, ada), 'on the object referenced by paramRef');
   await create(bindingsPath, binding);
   await waitForResponse('denied request: failed to configure binding', () =>

@@ -1,7 +1,7 @@
 // Tests requests that the apiserver must reject, mostly in admission plugins.
 
 import t from 'tap';
-import { eventually, readyServer } from '../harness.js';
+import { eventually, startReadyServer } from '../harness.js';
 
 /** Admission plugins to enable (true) or disable (false). */
 const plugins = new Map([
@@ -9,11 +9,11 @@ const plugins = new Map([
   ['OwnerReferencesPermissionEnforcement', true],
   ['ServiceAccount', false],
 ]);
-const server = await readyServer(undefined, undefined, undefined, { admission: { plugins } });
+const server = await startReadyServer(undefined, undefined, undefined, { admission: { plugins } });
 t.teardown(() => server.stop());
 
 const namespacePath = '/api/v1/namespaces/default';
-const rbac = '/apis/rbac.authorization.k8s.io/v1/namespaces/default';
+const rbacPath = '/apis/rbac.authorization.k8s.io/v1/namespaces/default';
 const container = { name: 'main', image: 'busybox' };
 const headers = { 'content-type': 'application/merge-patch+json' };
 const create = (path: string, name: string, fields: object = {}) =>
@@ -41,8 +41,8 @@ t.test('privileged containers can be forbidden', async (t) => {
 
 t.test('owner references need permission to delete the object, or to finalize its owner', async (t) => {
   const rules = [{ apiGroups: [''], resources: ['configmaps'], verbs: ['create', 'patch'] }];
-  await create(`${rbac}/roles`, 'writer', { rules });
-  await create(`${rbac}/rolebindings`, 'writer', {
+  await create(`${rbacPath}/roles`, 'writer', { rules });
+  await create(`${rbacPath}/rolebindings`, 'writer', {
     roleRef: { kind: 'Role', name: 'writer' },
     subjects: [{ kind: 'User', name: 'ann' }],
   });

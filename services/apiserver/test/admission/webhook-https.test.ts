@@ -8,7 +8,7 @@ import { ensurePki } from '@kubelab/pki';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { WebhookConnections } from '../../src/webhook/webhook-caller.adapter.js';
-import { eventually, readyServer } from '../harness.js';
+import { eventually, startReadyServer } from '../harness.js';
 
 /** Calls a real HTTPS server, whose certificate is signed by a CA that the test creates. */
 t.test('a webhook is called over HTTPS, and must have a valid certificate', async (t) => {
@@ -31,8 +31,8 @@ t.test('a webhook is called over HTTPS, and must have a valid certificate', asyn
     { key: readPem(pkiDirectory, 'hook.key'), cert: readPem(pkiDirectory, 'hook.crt') },
     (request, response) => {
       let body = '';
-      request.on('data', (piece) => {
-        body += piece;
+      request.on('data', (chunk) => {
+        body += chunk;
       });
       request.on('end', () => {
         receivedRequests.push({ path: request.url, host: request.headers.host, body });
@@ -129,7 +129,7 @@ t.test('the apiserver calls webhooks that run in a separate process', async (t) 
   const port = await new Promise<number>((resolve) => {
     child.stdout.once('data', (line: Buffer) => resolve(Number(line.toString())));
   });
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const { call } = server;
   const caBundle = readFileSync(pkiPath('ca.crt')).toString('base64');

@@ -10,7 +10,7 @@ const [, , keyPath = '', certPath = ''] = process.argv;
 
 const patch = [{ op: 'add', path: '/metadata/annotations', value: { 'hooks.example.com/seen': 'yes' } }];
 
-function review(path: string, request: { uid: string; object?: { metadata?: { labels?: object } } }): object {
+function reviewRequest(path: string, request: { uid: string; object?: { metadata?: { labels?: object } } }): object {
   const { uid, object } = request;
   if (path.startsWith('/label'))
     return {
@@ -24,12 +24,12 @@ function review(path: string, request: { uid: string; object?: { metadata?: { la
 }
 
 const server = createServer({ key: readFileSync(keyPath), cert: readFileSync(certPath) }, (httpRequest, response) => {
-  const pieces: Buffer[] = [];
-  httpRequest.on('data', (piece: Buffer) => pieces.push(piece));
+  const chunks: Buffer[] = [];
+  httpRequest.on('data', (chunk: Buffer) => chunks.push(chunk));
   httpRequest.on('end', () => {
-    const { apiVersion, kind, request } = JSON.parse(Buffer.concat(pieces).toString());
+    const { apiVersion, kind, request } = JSON.parse(Buffer.concat(chunks).toString());
     response.writeHead(200, { 'content-type': 'application/json' });
-    response.end(JSON.stringify({ apiVersion, kind, response: review(httpRequest.url ?? '', request) }));
+    response.end(JSON.stringify({ apiVersion, kind, response: reviewRequest(httpRequest.url ?? '', request) }));
   });
 });
 server.listen(0, '127.0.0.1', () => {

@@ -5,8 +5,8 @@ import {
   codeAndMessage,
   makeWebhook,
   mutatingConfigsPath,
-  patchOf,
-  rules,
+  patchResponse,
+  makeRules,
   validating,
   withHooks,
 } from './webhook-support.js';
@@ -17,17 +17,17 @@ import {
  */
 
 const podsPath = '/api/v1/namespaces/default/pods';
-const registration = '/apis/admissionregistration.k8s.io/v1';
+const admissionApiPath = '/apis/admissionregistration.k8s.io/v1';
 
 t.test('webhooks receive CONNECT requests with their options', async (t) => {
   const { server, hooks } = await withHooks();
   const { call } = server;
   await configureWebhooks(server, validating, [
     makeWebhook('connects', {
-      rules: rules(['pods/*', 'nodes/proxy'], ['CONNECT']),
+      rules: makeRules(['pods/*', 'nodes/proxy'], ['CONNECT']),
       matchConditions: [{ name: 'm', expression: 'request.operation == "CONNECT"' }],
     }),
-    makeWebhook('labelled', { rules: rules(['pods/*']), objectSelector: { matchLabels: { app: 'x' } } }),
+    makeWebhook('labelled', { rules: makeRules(['pods/*']), objectSelector: { matchLabels: { app: 'x' } } }),
   ]);
   const cases: readonly (readonly [string, Readonly<Record<string, string>>, object])[] = [
     [
@@ -68,7 +68,7 @@ t.test('a policy can forbid exec', async (t) => {
   const { server } = await withHooks();
   const { call } = server;
   const spec = {
-    matchConstraints: { resourceRules: rules(['pods/exec'], ['CONNECT']) },
+    matchConstraints: { resourceRules: makeRules(['pods/exec'], ['CONNECT']) },
     validations: [{ expression: '!("rm" in object.command)', message: 'no rm' }],
   };
   await createAdmissionObject(server, 'validatingadmissionpolicies', { metadata: { name: 'no-rm' }, spec });
@@ -77,7 +77,7 @@ t.test('a policy can forbid exec', async (t) => {
   const execInPod = (command: string) => call('GET', `${podsPath}/web/exec`, { query: { command, stdout: '1' } });
   await eventually('exec is forbidden', async () => /denied request: no rm$/.test(codeAndMessage(await execInPod('rm'))));
   t.equal((await execInPod('ls')).code, 404);
-  await call('DELETE', `${registration}/validatingadmissionpolicybindings/no-rm`);
+  await call('DELETE', `${admissionApiPath}/validatingadmissionpolicybindings/no-rm`);
 });
 
 t.test('webhooks receive the bodies of subresources that are not stored', async (t) => {
@@ -98,7 +98,7 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
     }),
   ];
   for (const response of createResponses) t.equal(response.code, 201, codeAndMessage(response));
-  const broadRules = { rules: rules(['pods', 'pods/*', 'bindings', 'deployments', '*/scale', '*/token']) };
+  const broadRules = { rules: makeRules(['pods', 'pods/*', 'bindings', 'deployments', '*/scale', '*/token']) };
   await configureWebhooks(server, validating, [makeWebhook('sees', broadRules)]);
   await call('POST', mutatingConfigsPath, {
     body: { metadata: { name: 'test' }, webhooks: [makeWebhook('changes', broadRules)] },
@@ -107,8 +107,8 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
   const scale = { metadata: { name: 'web' }, spec: { replicas: 3 } };
   hooks.handlers.set('/changes', ({ operation }) =>
     operation === 'UPDATE'
-      ? patchOf([{ op: 'replace', path: '/spec/replicas', value: 4 }])
-      : patchOf([{ op: 'add', path: '/metadata/annotations', value: { seen: 'yes' } }]),
+      ? patchResponse([{ op: 'replace', path: '/spec/replicas', value: 4 }])
+      : patchResponse([{ op: 'add', path: '/metadata/annotations', value: { seen: 'yes' } }]),
   );
   await eventually('both webhooks are called', async () => {
     hooks.calls.length = 0;
@@ -227,7 +227,7 @@ t.test('matchPolicy Equivalent converts to the version of the rule', async (t) =
     body: { metadata: { name: 'test' }, webhooks: [makeWebhook('mutates', { rules: rulesForVersion('v1') })] },
   });
   hooks.handlers.set('/mutates', () =>
-    patchOf([{ op: 'replace', path: '/spec/targetCPUUtilizationPercentage', value: 70 }]),
+    patchResponse([{ op: 'replace', path: '/spec/targetCPUUtilizationPercentage', value: 70 }]),
   );
   const target = { type: 'Utilization', averageUtilization: 50 };
   const metrics = [{ type: 'Resource', resource: { name: 'cpu', target } }];
@@ -256,6 +256,6 @@ t.test('matchPolicy Equivalent converts to the version of the rule', async (t) =
 });
 
 async function createAdmissionObject({ call }: TestServer, resource: string, body: object): Promise<void> {
-  const created = await call('POST', `${registration}/${resource}`, { body });
+  const created = await call('POST', `${admissionApiPath}/${resource}`, { body });
   if (created.code !== 201) throw new Error(codeAndMessage(created));
 }

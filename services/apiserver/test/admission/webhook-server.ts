@@ -12,7 +12,7 @@ export interface WebhookServer {
   /** Stops listening, to simulate an outage. open() listens on the same port again. */
   close(): Promise<void>;
   open(): Promise<void>;
-  remove(): Promise<void>;
+  dispose(): Promise<void>;
 }
 
 /** Starts an HTTPS server on a free port of localhost. `respond` gets the JSON of each request. */
@@ -31,10 +31,10 @@ export async function startWebhook(
     const httpsServer = createServer(
       { key: readPkiFile('hook.key'), cert: readPkiFile('hook.crt') },
       (request, response) => {
-        const pieces: Buffer[] = [];
-        request.on('data', (piece: Buffer) => pieces.push(piece));
+        const chunks: Buffer[] = [];
+        request.on('data', (chunk: Buffer) => chunks.push(chunk));
         request.on('end', () => {
-          const { code = 200, body } = respond(JSON.parse(Buffer.concat(pieces).toString()));
+          const { code = 200, body } = respond(JSON.parse(Buffer.concat(chunks).toString()));
           response.writeHead(code, { 'content-type': 'application/json' });
           response.end(JSON.stringify(body));
         });
@@ -55,7 +55,7 @@ export async function startWebhook(
     caBundle: readPkiFile('ca.crt').toString('base64'),
     close,
     open,
-    remove: async () => {
+    dispose: async () => {
       await close();
       rmSync(pkiDirectory, { recursive: true, force: true });
     },

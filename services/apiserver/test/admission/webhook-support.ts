@@ -1,6 +1,6 @@
 import t from 'tap';
 import type { WebhookCaller, WebhookTarget } from '../../src/webhook/webhook-caller.js';
-import { type ApiResult, eventually, readyServer, type TestServer } from '../harness.js';
+import { type ApiResult, eventually, startReadyServer, type TestServer } from '../harness.js';
 
 /**
  * Fixtures for admission webhook tests. `FakeWebhooks` replaces the apiserver's HTTPS client: it records each
@@ -16,12 +16,12 @@ interface RecordedCall {
   readonly target: WebhookTarget;
   readonly request: Record<string, unknown>;
 }
-type Reply = { allowed: boolean } & Record<string, unknown>;
+type AdmissionReply = { allowed: boolean } & Record<string, unknown>;
 
 export class FakeWebhooks {
   readonly calls: RecordedCall[] = [];
   /** Responses by the path of the webhook's URL. */
-  readonly handlers = new Map<string, (request: Record<string, unknown>) => Reply | Error | string>();
+  readonly handlers = new Map<string, (request: Record<string, unknown>) => AdmissionReply | Error | string>();
 
   readonly call: WebhookCaller = async (target, body) => {
     const request = JSON.parse(body).request as Record<string, unknown>;
@@ -40,18 +40,18 @@ export class FakeWebhooks {
   }
 }
 
-export const patchOf = (patch: readonly object[]) => ({
+export const patchResponse = (patch: readonly object[]) => ({
   allowed: true,
   patchType: 'JSONPatch',
   patch: Buffer.from(JSON.stringify(patch)).toString('base64'),
 });
-export const rules = (resources: readonly string[], operations: readonly string[] = ['*']) => [
+export const makeRules = (resources: readonly string[], operations: readonly string[] = ['*']) => [
   { apiGroups: ['*'], apiVersions: ['*'], operations, resources },
 ];
 export const makeWebhook = (name: string, overrides: object = {}) => ({
   name: `${name}.example.com`,
   clientConfig: { url: `https://hooks.example.com/${name}` },
-  rules: rules(['configmaps']),
+  rules: makeRules(['configmaps']),
   admissionReviewVersions: ['v1'],
   sideEffects: 'None',
   ...overrides,
@@ -63,7 +63,7 @@ let shared: TestServer | undefined;
 /** Returns the server that all tests of a file share, after removing the webhooks of earlier tests. */
 export async function withHooks(): Promise<{ server: TestServer; hooks: FakeWebhooks }> {
   if (shared === undefined) {
-    const server = await readyServer(undefined, undefined, undefined, { callWebhook: hooks.call });
+    const server = await startReadyServer(undefined, undefined, undefined, { callWebhook: hooks.call });
     shared = server;
     t.teardown(async () => {
       shared = undefined;

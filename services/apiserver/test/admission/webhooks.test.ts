@@ -1,13 +1,13 @@
 import t from 'tap';
-import { eventually, pick, readyServer } from '../harness.js';
+import { eventually, pick, startReadyServer } from '../harness.js';
 import {
   configureWebhooks,
   codeAndMessage,
   makeWebhook,
   configMapsPath,
   mutatingConfigsPath,
-  patchOf,
-  rules,
+  patchResponse,
+  makeRules,
   validating,
   withHooks,
 } from './webhook-support.js';
@@ -64,11 +64,11 @@ t.test("an invalid webhook response gets Kubernetes' error message", async (t) =
       '{"response": {"allowed": "true"}}',
       'string into Go struct field AdmissionResponse.response.allowed of type bool',
     ],
-    [{ ...patchOf([]), patch: '[{}]' }, 'illegal base64 data at input byte 0'],
-    [{ ...patchOf([]), patch: btoa('no') }, "invalid character 'o' in literal null (expecting 'u')"],
+    [{ ...patchResponse([]), patch: '[{}]' }, 'illegal base64 data at input byte 0'],
+    [{ ...patchResponse([]), patch: btoa('no') }, "invalid character 'o' in literal null (expecting 'u')"],
     [{ allowed: true, patch: btoa('[]') }, 'returned response.patch but not response.patchType'],
     [
-      patchOf([{ op: 'add', path: '/a/b', value: 1 }]),
+      patchResponse([{ op: 'add', path: '/a/b', value: 1 }]),
       'add operation does not apply: doc is missing path: "/a/b"',
     ],
   ] as const;
@@ -85,9 +85,9 @@ t.test("a webhook's selector sees earlier mutations, and v1beta1 reviews are sup
   const { server, hooks } = await withHooks();
   const secondHookFields = { objectSelector: { matchLabels: { a: 'b' } }, admissionReviewVersions: ['v1beta1', 'v1'] };
   await configureWebhooks(server, mutatingConfigsPath, [makeWebhook('a'), makeWebhook('b', secondHookFields)]);
-  hooks.handlers.set('/a', () => patchOf([{ op: 'add', path: '/metadata/labels', value: { a: 'b' } }]));
+  hooks.handlers.set('/a', () => patchResponse([{ op: 'add', path: '/metadata/labels', value: { a: 'b' } }]));
   hooks.handlers.set('/b', () =>
-    JSON.stringify({ response: patchOf([{ op: 'add', path: '/metadata/name', value: 'renamed' }]) }),
+    JSON.stringify({ response: patchResponse([{ op: 'add', path: '/metadata/name', value: 'renamed' }]) }),
   );
   const createResponse = await server.call('POST', configMapsPath, { body: { metadata: { name: 'chained' } } });
   t.equal(createResponse.at('metadata.name'), 'renamed', codeAndMessage(createResponse));
@@ -101,12 +101,12 @@ t.test('webhooks are selected by rules, selectors and matchConditions', async (t
     await call('POST', '/api/v1/namespaces', { body: { metadata: { name, labels } } });
   }
   await configureWebhooks(server, validating, [
-    makeWebhook('creates', { rules: rules(['configmaps'], ['CREATE']) }),
-    makeWebhook('others', { rules: rules(['secrets', 'configmaps/status']) }),
-    makeWebhook('everything', { rules: rules(['*/*']) }),
+    makeWebhook('creates', { rules: makeRules(['configmaps'], ['CREATE']) }),
+    makeWebhook('others', { rules: makeRules(['secrets', 'configmaps/status']) }),
+    makeWebhook('everything', { rules: makeRules(['*/*']) }),
     makeWebhook('team', { namespaceSelector: { matchLabels: { team: 'inside' } } }),
     makeWebhook('labelled', { objectSelector: { matchLabels: { look: 'yes' } } }),
-    makeWebhook('cluster', { rules: [{ ...rules(['*'])[0], scope: 'Cluster' }] }),
+    makeWebhook('cluster', { rules: [{ ...makeRules(['*'])[0], scope: 'Cluster' }] }),
     makeWebhook('condition', {
       matchConditions: [
         { name: 'not-mine', expression: 'request.userInfo.username != "reader"' },
@@ -210,18 +210,18 @@ t.test('mutating webhooks run in order, and are called again after later changes
   const { server, hooks } = await withHooks();
   const { call } = server;
   const podsPath = '/api/v1/namespaces/default/pods';
-  const onPodCreate = { rules: rules(['pods'], ['CREATE']) };
+  const onPodCreate = { rules: makeRules(['pods'], ['CREATE']) };
   await configureWebhooks(server, mutatingConfigsPath, [
     makeWebhook('first', { ...onPodCreate, reinvocationPolicy: 'IfNeeded' }),
     makeWebhook('second', onPodCreate),
   ]);
   const addLabelOp = (name: string) => ({ op: 'add', path: `/metadata/labels/${name}`, value: 'yes' });
   hooks.handlers.set('/first', () =>
-    patchOf([{ op: 'add', path: '/metadata/labels', value: { app: 'x' } }, addLabelOp('first')]),
+    patchResponse([{ op: 'add', path: '/metadata/labels', value: { app: 'x' } }, addLabelOp('first')]),
   );
   const sidecar = { name: 'sidecar', image: 'proxy:1' };
   hooks.handlers.set('/second', () =>
-    patchOf([
+    patchResponse([
       addLabelOp('second'),
       { op: 'add', path: '/spec/containers/-', value: sidecar },
       { op: 'add', path: '/metadata/name', value: 'stolen' },
@@ -239,7 +239,7 @@ t.test('mutating webhooks run in order, and are called again after later changes
     imagePullPolicy: 'IfNotPresent',
     volumeMounts: [{ mountPath: '/var/run/secrets/kubernetes.io/serviceaccount' }],
   });
-  hooks.handlers.set('/second', () => patchOf([{ op: 'add', path: '/spec/containers/-', value: {} }]));
+  hooks.handlers.set('/second', () => patchResponse([{ op: 'add', path: '/spec/containers/-', value: {} }]));
   const wrong = await call('POST', podsPath, {
     body: { metadata: { name: 'bad' }, spec: { containers: [{ name: 'c', image: 'i:1' }] } },
   });
@@ -302,18 +302,18 @@ t.test('an unreachable webhook blocks neither the start of a server nor the dele
       .code,
     201,
   );
-  const runtime = '/apis/node.k8s.io/v1/runtimeclasses/process';
+  const runtimeClassPath = '/apis/node.k8s.io/v1/runtimeclasses/process';
   t.equal(
-    (await call('DELETE', runtime)).code,
+    (await call('DELETE', runtimeClassPath)).code,
     200,
     'a built-in RuntimeClass is deleted, so the next apiserver must recreate it',
   );
-  await configureWebhooks(server, validating, [makeWebhook('down', { rules: rules(['runtimeclasses', 'tabs']) })]);
+  await configureWebhooks(server, validating, [makeWebhook('down', { rules: makeRules(['runtimeclasses', 'tabs']) })]);
   hooks.handlers.set('/down', () => new Error('connect ECONNREFUSED'));
   t.equal((await call('DELETE', `${tabs}/a`)).code, 500);
-  const secondServer = await readyServer(server.store, 'apiserver-1', undefined, { callWebhook: hooks.call });
+  const secondServer = await startReadyServer(server.store, 'apiserver-1', undefined, { callWebhook: hooks.call });
   t.teardown(() => secondServer.stop());
-  t.equal((await secondServer.call('GET', runtime)).code, 200);
+  t.equal((await secondServer.call('GET', runtimeClassPath)).code, 200);
   await call('DELETE', `${crdsPath}/tabs.${group}`);
   await eventually('gone', async () => (await call('GET', `${crdsPath}/tabs.${group}`)).code === 404);
 });

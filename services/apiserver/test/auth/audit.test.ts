@@ -13,7 +13,7 @@ import { admin, startServer } from '../harness.js';
 // Tests audit policies and the audit log file. The content of audit events is compared with kube-apiserver's
 // elsewhere, in the api-audit-log scenario under compare/.
 
-const policy = (rules: string) =>
+const parseRules = (rules: string) =>
   parseAuditPolicy('p.yaml', `apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [${rules}]`);
 
 t.test('an error in an audit policy is reported with its line', async (t) => {
@@ -26,13 +26,13 @@ t.test('an error in an audit policy is reported with its line', async (t) => {
     ['{level: None, nonResourceURLs: [/a*b]}', 'line 3: nonResourceURLs begin with /'],
     ['{level: None, resources: [{group: apps/v1}]}', 'line 3: group must be'],
   ] as const;
-  for (const [rules, message] of invalidPolicies) t.throws(() => policy(rules), { message: `p.yaml, ${message}` });
+  for (const [rules, message] of invalidPolicies) t.throws(() => parseRules(rules), { message: `p.yaml, ${message}` });
 });
 
 t.test('rules select requests as in Kubernetes', async (t) => {
   const request = { verb: 'get', group: '', resource: 'pods', subresource: 'log', namespace: 'a', name: 'b' };
   const selects = (selector: string) =>
-    policy(`{level: None, ${selector}}`).some((rule) => matchesRule(rule, admin, request));
+    parseRules(`{level: None, ${selector}}`).some((rule) => matchesRule(rule, admin, request));
   for (const name of ['pods/log', 'pods/*', '*/log', '*'])
     t.ok(selects(`resources: [{resources: ['${name}']}]`), name);
   t.ok(selects("resources: [{group: '*'}]"));
@@ -52,7 +52,7 @@ t.test('HTTPS and wire requests are audited, and requests succeed even if the au
   const events: unknown[] = [];
   const sink = { write: async (line: string) => void events.push(JSON.parse(line)) };
   const server = await startServer(undefined, undefined, undefined, {
-    audit: { rules: policy('{level: Metadata}'), sink },
+    audit: { rules: parseRules('{level: Metadata}'), sink },
   });
   t.teardown(() => server.stop());
   const { world, apiserver, identities } = server;

@@ -2,14 +2,14 @@ import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { uncovered } from '../../src/auth/escalation.js';
 import type { UserInfo } from '../../src/index.js';
-import { eventually, readyServer } from '../harness.js';
+import { eventually, startReadyServer } from '../harness.js';
 import { openTestStore } from '../test-store.js';
 
 const user = (name: string, ...groups: string[]): UserInfo => ({
   name,
   groups: [...groups, 'system:authenticated'],
 });
-const rbac = '/apis/rbac.authorization.k8s.io/v1';
+const rbacPath = '/apis/rbac.authorization.k8s.io/v1';
 const makePod = (name: string, extraSpec: object = {}) => ({
   metadata: { name },
   spec: { containers: [{ name: 'c', image: 'nginx:1' }], ...extraSpec },
@@ -19,14 +19,14 @@ t.test('the default roles apply once the apiserver is ready, even with delayed w
   const store = await openTestStore(createRealWorld({ host: 'test' }));
   // This delays each watch response, so the objects that are written at start arrive a second or two late.
   store.watchDelayMs = 5;
-  const server = await readyServer(store);
+  const server = await startReadyServer(store);
   t.teardown(() => server.stop());
   const { code } = await server.call('GET', '/api/v1/pods', { user: user('system:kube-scheduler') });
   t.equal(code, 200);
 });
 
 t.test('authorization', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const { call } = server;
 
@@ -92,11 +92,11 @@ t.test('authorization', async (t) => {
         verbs: ['get', 'list', 'create'],
       },
     ];
-    await call('POST', `${rbac}/namespaces/default/roles`, { body: { metadata: { name: 'r' }, rules } });
+    await call('POST', `${rbacPath}/namespaces/default/roles`, { body: { metadata: { name: 'r' }, rules } });
     const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'Role', name: 'r' };
     const subjects = [{ kind: 'User', name: 'worker', apiGroup: 'rbac.authorization.k8s.io' }];
     const body = { metadata: { name: 'b' }, roleRef, subjects };
-    await call('POST', `${rbac}/namespaces/default/rolebindings`, { body });
+    await call('POST', `${rbacPath}/namespaces/default/rolebindings`, { body });
     const asWorker = { user: user('worker') };
     const getConfigMap = (name: string, namespace = 'default') =>
       call('GET', `/api/v1/namespaces/${namespace}/configmaps/${name}`, asWorker);
@@ -121,17 +121,17 @@ t.test('authorization', async (t) => {
   t.test('users cannot grant permissions that they do not have', async (t) => {
     const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'admin' };
     const subjects = [{ kind: 'User', name: 'boss', apiGroup: 'rbac.authorization.k8s.io' }];
-    const bindingsPath = `${rbac}/namespaces/default/rolebindings`;
+    const bindingsPath = `${rbacPath}/namespaces/default/rolebindings`;
     await call('POST', bindingsPath, { body: { metadata: { name: 'boss' }, roleRef, subjects } });
     const asBoss = { user: user('boss') };
-    const roles = `${rbac}/namespaces/default/roles`;
-    await eventually('the binding is known', async () => (await call('GET', roles, asBoss)).code === 200);
-    const role = (name: string, resource: string) => ({
+    const rolesPath = `${rbacPath}/namespaces/default/roles`;
+    await eventually('the binding is known', async () => (await call('GET', rolesPath, asBoss)).code === 200);
+    const makeReadRole = (name: string, resource: string) => ({
       metadata: { name },
       rules: [{ apiGroups: [''], resources: [resource], verbs: ['get', 'list'] }],
     });
-    t.equal((await call('POST', roles, { ...asBoss, body: role('fine', 'pods') })).code, 201);
-    const escalation = await call('POST', roles, { ...asBoss, body: role('more', 'nodes') });
+    t.equal((await call('POST', rolesPath, { ...asBoss, body: makeReadRole('fine', 'pods') })).code, 201);
+    const escalation = await call('POST', rolesPath, { ...asBoss, body: makeReadRole('more', 'nodes') });
     t.equal(escalation.code, 403);
     t.equal(
       escalation.at('message'),
@@ -170,23 +170,23 @@ t.test('authorization', async (t) => {
         verbs: ['bind'],
       },
     ];
-    await call('POST', `${rbac}/clusterroles`, { body: { metadata: { name: 'keeper' }, rules } });
-    const refTo = (name: string) => ({ apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name });
+    await call('POST', `${rbacPath}/clusterroles`, { body: { metadata: { name: 'keeper' }, rules } });
+    const clusterRoleRef = (name: string) => ({ apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name });
     const subjects = [{ kind: 'User', name: 'keeper', apiGroup: 'rbac.authorization.k8s.io' }];
     const bind = (name: string, role: string, who?: UserInfo) =>
-      call('POST', `${rbac}/clusterrolebindings`, {
-        body: { metadata: { name }, roleRef: refTo(role), subjects },
+      call('POST', `${rbacPath}/clusterrolebindings`, {
+        body: { metadata: { name }, roleRef: clusterRoleRef(role), subjects },
         ...(who === undefined ? {} : { user: who }),
       });
     await bind('keeper', 'keeper');
     const keeper = user('keeper');
     const writeClusterRole = (name: string) =>
-      call('POST', `${rbac}/clusterroles`, {
+      call('POST', `${rbacPath}/clusterroles`, {
         user: keeper,
         body: { metadata: { name }, rules: [{ apiGroups: ['*'], resources: ['*'], verbs: ['*'] }] },
       });
     await eventually('bound', async () => (await writeClusterRole('all')).code !== 403);
-    t.equal((await call('GET', `${rbac}/clusterroles/all`)).code, 200);
+    t.equal((await call('GET', `${rbacPath}/clusterroles/all`)).code, 200);
     t.equal((await bind('keeper-views', 'view', keeper)).code, 201);
     t.equal(
       (await bind('keeper-all', 'all', keeper)).code,
@@ -201,13 +201,13 @@ t.test('authorization', async (t) => {
     const rules = [
       { apiGroups: ['rbac.authorization.k8s.io'], resources: ['clusterroles'], verbs: ['create'] },
     ];
-    await call('POST', `${rbac}/clusterroles`, { body: { metadata: { name: 'writer' }, rules } });
+    await call('POST', `${rbacPath}/clusterroles`, { body: { metadata: { name: 'writer' }, rules } });
     const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'writer' };
     const subjects = [{ kind: 'User', name: 'writer', apiGroup: 'rbac.authorization.k8s.io' }];
-    await call('POST', `${rbac}/clusterrolebindings`, {
+    await call('POST', `${rbacPath}/clusterrolebindings`, {
       body: { metadata: { name: 'writer' }, roleRef, subjects },
     });
-    const writeClusterRole = () => call('POST', `${rbac}/clusterroles`, { user: user('writer'), body });
+    const writeClusterRole = () => call('POST', `${rbacPath}/clusterroles`, { user: user('writer'), body });
     await eventually('bound', async () => /aggregationRule/.test(String((await writeClusterRole()).at('message'))));
     t.equal(
       (await writeClusterRole()).at('message'),
@@ -219,21 +219,21 @@ t.test('authorization', async (t) => {
     const asControllerManager = { user: user('system:kube-controller-manager') };
     const aggregationLabels = { 'acme.com/gather': 'yes' };
     const rules = [{ apiGroups: ['acme.com'], resources: ['things'], verbs: ['get', 'frob'] }];
-    await call('POST', `${rbac}/clusterroles`, {
+    await call('POST', `${rbacPath}/clusterroles`, {
       body: { metadata: { name: 'source', labels: aggregationLabels }, rules },
     });
-    await call('POST', `${rbac}/clusterroles`, {
+    await call('POST', `${rbacPath}/clusterroles`, {
       body: {
         metadata: { name: 'too-new', labels: aggregationLabels },
         rules: [{ apiGroups: ['acme.com'], resources: ['news'], verbs: ['get'] }],
       },
     });
     const aggregationRule = { clusterRoleSelectors: [{ matchLabels: aggregationLabels }] };
-    const createResponse = await call('POST', `${rbac}/clusterroles`, {
+    const createResponse = await call('POST', `${rbacPath}/clusterroles`, {
       body: { metadata: { name: 'gathering' }, aggregationRule },
     });
     const writeClusterRole = (overrides: object) =>
-      call('PUT', `${rbac}/clusterroles/gathering`, {
+      call('PUT', `${rbacPath}/clusterroles/gathering`, {
         ...asControllerManager,
         body: { ...(typeof createResponse.json === 'object' ? createResponse.json : {}), ...overrides },
       });
@@ -241,7 +241,7 @@ t.test('authorization', async (t) => {
     t.equal((await writeClusterRole({ rules: escalatedRules })).code, 403);
     t.equal((await writeClusterRole({ rules: escalatedRules, aggregationRule: undefined })).code, 403);
     t.equal((await writeClusterRole({ rules })).code, 200);
-    const ownRolePatch = await call('PATCH', `${rbac}/clusterroles/kubelab:controllers`, {
+    const ownRolePatch = await call('PATCH', `${rbacPath}/clusterroles/kubelab:controllers`, {
       ...asControllerManager,
       headers: { 'content-type': 'application/merge-patch+json' },
       body: { rules: escalatedRules },
@@ -252,7 +252,7 @@ t.test('authorization', async (t) => {
   t.test('a binding to a missing role is reported', async (t) => {
     const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'missing' };
     const subjects = [{ kind: 'User', name: 'lost', apiGroup: 'rbac.authorization.k8s.io' }];
-    await call('POST', `${rbac}/clusterrolebindings`, {
+    await call('POST', `${rbacPath}/clusterrolebindings`, {
       body: { metadata: { name: 'lost' }, roleRef, subjects },
     });
     const listNodes = () => call('GET', '/api/v1/nodes', { user: user('lost') });
@@ -276,9 +276,9 @@ t.test('authorization', async (t) => {
     await eventually('the pod is known', async () => (await readSecret(node)).code === 200);
     t.equal((await readSecret(otherNode)).code, 403);
     t.equal((await call('DELETE', `${podsPath}/p`, { user: otherNode })).code, 403);
-    const register = { metadata: { name: 'node-1' } };
-    t.equal((await call('POST', '/api/v1/nodes', { user: otherNode, body: register })).code, 403);
-    const createResponse = await call('POST', '/api/v1/nodes', { user: node, body: register });
+    const nodeObject = { metadata: { name: 'node-1' } };
+    t.equal((await call('POST', '/api/v1/nodes', { user: otherNode, body: nodeObject })).code, 403);
+    const createResponse = await call('POST', '/api/v1/nodes', { user: node, body: nodeObject });
     t.match(createResponse.at('spec.taints.0'), { key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' });
   });
 
@@ -322,10 +322,10 @@ t.test('authorization', async (t) => {
       'users "ann" is forbidden: User "eve" cannot impersonate resource "users" in API group "" at the cluster scope',
     );
     const rules = [{ apiGroups: [''], resources: ['users'], resourceNames: ['ann'], verbs: ['impersonate'] }];
-    await call('POST', `${rbac}/clusterroles`, { body: { metadata: { name: 'as-ann' }, rules } });
+    await call('POST', `${rbacPath}/clusterroles`, { body: { metadata: { name: 'as-ann' }, rules } });
     const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'as-ann' };
     const subjects = [{ kind: 'User', name: 'eve', apiGroup: 'rbac.authorization.k8s.io' }];
-    await call('POST', `${rbac}/clusterrolebindings`, {
+    await call('POST', `${rbacPath}/clusterrolebindings`, {
       body: { metadata: { name: 'eve' }, roleRef, subjects },
     });
     const impersonateAsEve = (headers: Record<string, string | string[]>) =>
@@ -369,29 +369,29 @@ t.test('authorization', async (t) => {
     t.equal((await call('POST', path, { body: { spec: conflictingSpec } })).code, 422);
     t.equal((await call('POST', path, { body: { spec: {} } })).code, 422);
     const rules = '/apis/authorization.k8s.io/v1/selfsubjectrulesreviews';
-    const rulesOf = (who: UserInfo) =>
+    const reviewRules = (who: UserInfo) =>
       call('POST', rules, { user: who, body: { spec: { namespace: 'default' } } });
-    const node = await rulesOf(user('system:node:node-1', 'system:nodes'));
+    const node = await reviewRules(user('system:node:node-1', 'system:nodes'));
     t.match(node.at('status'), {
       incomplete: true,
       evaluationError: 'node authorizer does not support user rule resolution',
     });
-    t.equal((await rulesOf(user('somebody'))).at('status.incomplete'), false);
+    t.equal((await reviewRules(user('somebody'))).at('status.incomplete'), false);
     t.equal((await call('POST', rules, { body: { spec: {} } })).at('message'), 'no namespace on request');
   });
 });
 
 t.test('a rule may be covered by several other rules together', async (t) => {
-  const rule = (apiGroups: string[], resources: string[], verbs: string[], resourceNames?: string[]) => ({
+  const makeRule = (apiGroups: string[], resources: string[], verbs: string[], resourceNames?: string[]) => ({
     apiGroups,
     resources,
     verbs,
     ...(resourceNames === undefined ? {} : { resourceNames }),
   });
-  const heldRules = [rule([''], ['pods'], ['get', 'list']), rule(['apps'], ['*'], ['*'], ['web'])];
-  t.strictSame(uncovered(heldRules, [rule([''], ['pods'], ['list', 'get'])]), []);
-  t.equal(uncovered(heldRules, [rule([''], ['pods'], ['*'])]).length, 1);
-  t.strictSame(uncovered(heldRules, [rule(['apps'], ['deployments'], ['delete'], ['web'])]), []);
-  t.equal(uncovered(heldRules, [rule(['apps'], ['deployments'], ['delete'])]).length, 1);
+  const heldRules = [makeRule([''], ['pods'], ['get', 'list']), makeRule(['apps'], ['*'], ['*'], ['web'])];
+  t.strictSame(uncovered(heldRules, [makeRule([''], ['pods'], ['list', 'get'])]), []);
+  t.equal(uncovered(heldRules, [makeRule([''], ['pods'], ['*'])]).length, 1);
+  t.strictSame(uncovered(heldRules, [makeRule(['apps'], ['deployments'], ['delete'], ['web'])]), []);
+  t.equal(uncovered(heldRules, [makeRule(['apps'], ['deployments'], ['delete'])]).length, 1);
   t.equal(uncovered([], [{ nonResourceURLs: ['/metrics'], verbs: ['get'] }]).length, 1);
 });

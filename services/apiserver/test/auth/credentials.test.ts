@@ -9,20 +9,20 @@ import { readStaticTokens } from '../../src/auth/tokens/static-tokens.js';
 import { WriteTraceSampler } from '../../src/request/change-traces.js';
 import type { ApiCall } from '../../src/request/contract.js';
 import { serveHttps } from '../../src/transport/https.adapter.js';
-import { readyServer } from '../harness.js';
+import { startReadyServer } from '../harness.js';
 import { openTestStore } from '../test-store.js';
 import { createServiceAccount, requestToken, sendRequest, whoami } from './token-support.js';
 
 t.test('after a key rotation, an apiserver still accepts tokens signed with the previous key', async (t) => {
   const store = await openTestStore(createRealWorld({ host: 'test' }));
-  const oldKeyServer = await readyServer(store, 'apiserver-0');
+  const oldKeyServer = await startReadyServer(store, 'apiserver-0');
   t.teardown(() => oldKeyServer.stop());
   const keyPem = generateSigningKeyPem();
   const previousPublicKey = String(
     oldKeyServer.tokens.keys.signingKey.publicKey.export({ type: 'spki', format: 'pem' }),
   );
-  const rotated = { ...oldKeyServer.tokens, keys: serviceAccountKeys(keyPem, previousPublicKey) };
-  const newKeyServer = await readyServer(store, 'apiserver-1', rotated);
+  const rotatedConfig = { ...oldKeyServer.tokens, keys: serviceAccountKeys(keyPem, previousPublicKey) };
+  const newKeyServer = await startReadyServer(store, 'apiserver-1', rotatedConfig);
   t.teardown(() => newKeyServer.stop());
   await createServiceAccount(oldKeyServer, 'robot');
   const [firstToken, secondToken] = [await requestToken(oldKeyServer, 'robot'), await requestToken(newKeyServer, 'robot')];
@@ -34,7 +34,7 @@ t.test('after a key rotation, an apiserver still accepts tokens signed with the 
 t.test('a cluster may use RSA keys', async (t) => {
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
   const pem = String(privateKey.export({ type: 'pkcs1', format: 'pem' }));
-  const server = await readyServer(undefined, undefined, {
+  const server = await startReadyServer(undefined, undefined, {
     ...defaultTokenConfig(),
     keys: serviceAccountKeys(pem, ''),
   });
@@ -48,7 +48,7 @@ t.test('a cluster may use RSA keys', async (t) => {
 t.test('a static token file authenticates users, and its errors do not reveal tokens', async (t) => {
   const tokenFileText = 'secret-1,ann,7,"devs,ops"\n\n# nobody\nsecret-2,bob,8\n';
   const staticTokens = readStaticTokens(tokenFileText);
-  const server = await readyServer(undefined, undefined, { ...defaultTokenConfig(), staticTokens });
+  const server = await startReadyServer(undefined, undefined, { ...defaultTokenConfig(), staticTokens });
   t.teardown(() => server.stop());
   t.strictSame((await whoami(server, 'secret-1')).at('status.userInfo'), {
     username: 'ann',
@@ -69,7 +69,7 @@ t.test('a static token file authenticates users, and its errors do not reveal to
 });
 
 t.test('the request handler never sees the bearer token', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const tls = server.identities['apiserver-0'];
   if (tls === undefined) throw new Error('no certificate');

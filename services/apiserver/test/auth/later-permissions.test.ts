@@ -31,9 +31,9 @@ t.test('permissions of Kubernetes 1.36 and 1.37', async (t) => {
    * Each rule has the form "verbs | API groups | resources | resource names", where "-" is the core group.
    */
   const userWith = async (name: string, ...rules: string[]) => {
-    const rbac = '/apis/rbac.authorization.k8s.io/v1';
-    await create(`${rbac}/clusterroles`, name, { rules: rules.map(parseRule) });
-    await create(`${rbac}/clusterrolebindings`, name, {
+    const rbacPath = '/apis/rbac.authorization.k8s.io/v1';
+    await create(`${rbacPath}/clusterroles`, name, { rules: rules.map(parseRule) });
+    await create(`${rbacPath}/clusterrolebindings`, name, {
       roleRef: { kind: 'ClusterRole', name },
       subjects: [{ kind: 'User', name }],
     });

@@ -1,7 +1,7 @@
 import { aggregatedRules } from '@kubelab/api';
 import t from 'tap';
 import { bootstrapBindings, bootstrapRoles } from '../../src/auth/bootstrap.js';
-import { eventually, readyServer } from '../harness.js';
+import { eventually, startReadyServer } from '../harness.js';
 
 /**
  * Tests the default permissions of a new cluster. Each line of `table` has the form `identity: verbs:
@@ -227,28 +227,28 @@ const pod = {
 };
 
 t.test('permissions in a new cluster', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const { call } = server;
-  const post = async (path: string, body: object) => {
+  const createObject = async (path: string, body: object) => {
     const response = await call('POST', path, { body });
     if (response.code !== 201) throw new Error(`${path}: ${response.text}`);
     return response;
   };
   const teamPath = (resource: string) => `/api/v1/namespaces/team/${resource}`;
-  await post('/api/v1/namespaces', { metadata: { name: 'team' } });
+  await createObject('/api/v1/namespaces', { metadata: { name: 'team' } });
   for (const [role, kind, name] of [
     ['view', 'Group', 'viewers'],
     ['edit', 'User', 'ed'],
     ['admin', 'User', 'ada'],
   ])
-    await post('/apis/rbac.authorization.k8s.io/v1/namespaces/team/rolebindings', {
+    await createObject('/apis/rbac.authorization.k8s.io/v1/namespaces/team/rolebindings', {
       metadata: { name: role },
       roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: role },
       subjects: [{ kind, name, apiGroup: 'rbac.authorization.k8s.io' }],
     });
-  await post(teamPath('serviceaccounts'), { metadata: { name: 'runner' } });
-  await post('/api/v1/persistentvolumes', {
+  await createObject(teamPath('serviceaccounts'), { metadata: { name: 'runner' } });
+  await createObject('/api/v1/persistentvolumes', {
     metadata: { name: 'volume' },
     spec: {
       capacity: { storage: '1Gi' },
@@ -261,7 +261,7 @@ t.test('permissions in a new cluster', async (t) => {
       },
     },
   });
-  await post(teamPath('persistentvolumeclaims'), {
+  await createObject(teamPath('persistentvolumeclaims'), {
     metadata: { name: 'claimed' },
     spec: {
       accessModes: ['ReadWriteOnce'],
@@ -270,16 +270,16 @@ t.test('permissions in a new cluster', async (t) => {
       resources: { requests: { storage: '1Gi' } },
     },
   });
-  await post('/apis/storage.k8s.io/v1/volumeattachments', {
+  await createObject('/apis/storage.k8s.io/v1/volumeattachments', {
     metadata: { name: 'attached' },
     spec: { attacher: 'd.example.com', nodeName: 'node-1', source: { persistentVolumeName: 'volume' } },
   });
-  await post(teamPath('pods'), pod);
-  await post(teamPath('pods/mine/binding'), { target: { kind: 'Node', name: 'node-1' } });
+  await createObject(teamPath('pods'), pod);
+  await createObject(teamPath('pods/mine/binding'), { target: { kind: 'Node', name: 'node-1' } });
 
   const reviewAccess = async ({ who, verb, target }: Pick<PermissionCase, 'who' | 'verb' | 'target'>) => {
     const spec = { ...identities[who], ...specOf(verb, target) };
-    return post('/apis/authorization.k8s.io/v1/subjectaccessreviews', { spec });
+    return createObject('/apis/authorization.k8s.io/v1/subjectaccessreviews', { spec });
   };
   const nodeProbe = { who: 'node1', verb: 'get', target: '-/secrets@team#volume-secret' };
   await eventually(

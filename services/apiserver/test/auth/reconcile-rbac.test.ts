@@ -5,15 +5,15 @@ import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { bootstrapRoles } from '../../src/auth/bootstrap.js';
 import { parseRule } from '../../src/auth/roles/rules.js';
-import { reconciledBinding, reconciledRole } from '../../src/objects/reconcile-rbac.js';
-import { eventually, readyServer } from '../harness.js';
+import { reconcileBinding, reconcileRole } from '../../src/objects/reconcile-rbac.js';
+import { eventually, startReadyServer } from '../harness.js';
 import { openTestStore } from '../test-store.js';
 
-const rbac = '/apis/rbac.authorization.k8s.io/v1';
+const rbacPath = '/apis/rbac.authorization.k8s.io/v1';
 const autoupdateAnnotation = 'rbac.authorization.kubernetes.io/autoupdate';
 
 /** Each rule has the form "verbs | API groups | resources | resource names", where "-" is the core group. */
-const role = (lines: readonly string[], annotations: Record<string, string> = {}): ClusterRole => ({
+const makeRole = (lines: readonly string[], annotations: Record<string, string> = {}): ClusterRole => ({
   apiVersion: 'rbac.authorization.k8s.io/v1',
   kind: 'ClusterRole',
   metadata: { name: 'r', labels: {}, annotations },
@@ -49,83 +49,83 @@ t.test('a line of a role table is parsed into a rule', (t) => {
 });
 
 t.test('missing rules are added, additional ones kept, and protected roles not changed', (t) => {
-  const defaultRole = role(['read | - | pods', 'get | - | nodes']);
-  const partial = role(['get | - | pods', 'get | - | secrets']);
-  t.strictSame(reconciledRole(partial, defaultRole).rules, [
-    ...(role(['get | - | pods', 'get | - | secrets', 'read | - | pods', 'get | - | nodes']).rules ?? []),
+  const defaultRole = makeRole(['read | - | pods', 'get | - | nodes']);
+  const partialRole = makeRole(['get | - | pods', 'get | - | secrets']);
+  t.strictSame(reconcileRole(partialRole, defaultRole).rules, [
+    ...(makeRole(['get | - | pods', 'get | - | secrets', 'read | - | pods', 'get | - | nodes']).rules ?? []),
   ]);
-  const wider = role(['* | - | *']);
-  t.equal(reconciledRole(wider, defaultRole), wider, 'a wider rule covers the wanted rules');
-  const protectedRole = role([], { [autoupdateAnnotation]: 'false' });
-  t.equal(reconciledRole(protectedRole, defaultRole), protectedRole);
+  const wider = makeRole(['* | - | *']);
+  t.equal(reconcileRole(wider, defaultRole), wider, 'a wider rule covers the wanted rules');
+  const protectedRole = makeRole([], { [autoupdateAnnotation]: 'false' });
+  t.equal(reconcileRole(protectedRole, defaultRole), protectedRole);
   t.strictSame(
-    reconciledBinding(makeBinding('view', ['ann']), makeBinding('view', ['bob']))?.subjects?.map(({ name }) => name),
+    reconcileBinding(makeBinding('view', ['ann']), makeBinding('view', ['bob']))?.subjects?.map(({ name }) => name),
     ['ann', 'bob'],
   );
   t.equal(
-    reconciledBinding(makeBinding('edit', []), makeBinding('view', [])),
+    reconcileBinding(makeBinding('edit', []), makeBinding('view', [])),
     undefined,
     'a binding with a changed roleRef must be recreated',
   );
   const protectedBinding = makeBinding('edit', [], { [autoupdateAnnotation]: 'false' });
-  t.equal(reconciledBinding(protectedBinding, makeBinding('view', [])), protectedBinding);
+  t.equal(reconcileBinding(protectedBinding, makeBinding('view', [])), protectedBinding);
   t.end();
 });
 
 t.test('permissions that an earlier release granted are revoked, and no others', async (t) => {
-  const oldRole = role(['create get update | a | b', 'get | - | secrets']);
-  const defaultRole = role(['create | a | b']);
+  const oldRole = makeRole(['create get update | a | b', 'get | - | secrets']);
+  const defaultRole = makeRole(['create | a | b']);
   const withdrawn = ['create get update | a | b'].map(parseRule);
   t.strictSame(
-    reconciledRole(oldRole, defaultRole, withdrawn).rules,
+    reconcileRole(oldRole, defaultRole, withdrawn).rules,
     ['get | - | secrets', 'create | a | b'].map(parseRule),
   );
-  const protectedRole = role(['create get update | a | b'], { [autoupdateAnnotation]: 'false' });
-  t.equal(reconciledRole(protectedRole, defaultRole, withdrawn), protectedRole);
+  const protectedRole = makeRole(['create get update | a | b'], { [autoupdateAnnotation]: 'false' });
+  t.equal(reconcileRole(protectedRole, defaultRole, withdrawn), protectedRole);
 
   const store = await openTestStore(createRealWorld({ host: 'test' }));
-  const firstServer = await readyServer(store);
+  const firstServer = await startReadyServer(store);
   const chaosSubject = { kind: 'User', name: 'kubelab:chaos-0', apiGroup: 'rbac.authorization.k8s.io' };
   const createBinding = (body: object) =>
-    firstServer.call('POST', `${rbac}/clusterrolebindings`, { body: { ...makeBinding('admin', []), ...body } });
+    firstServer.call('POST', `${rbacPath}/clusterrolebindings`, { body: { ...makeBinding('admin', []), ...body } });
   const labels = { 'kubernetes.io/bootstrapping': 'rbac-defaults' };
   t.equal((await createBinding({ metadata: { name: 'admin', labels }, subjects: [chaosSubject] })).code, 201);
-  const secondServer = await readyServer(store, 'apiserver-1');
-  const getBinding = async (name: string) => secondServer.call('GET', `${rbac}/clusterrolebindings/${name}`);
+  const secondServer = await startReadyServer(store, 'apiserver-1');
+  const getBinding = async (name: string) => secondServer.call('GET', `${rbacPath}/clusterrolebindings/${name}`);
   t.equal((await getBinding('admin')).code, 404, 'the default binding for chaos-0 is deleted');
   t.equal((await getBinding('kubelab:scenarios')).code, 200);
   const annSubject = { ...chaosSubject, name: 'ann' };
   t.equal((await createBinding({ metadata: { name: 'admin', labels }, subjects: [chaosSubject, annSubject] })).code, 201);
-  const third = await readyServer(store, 'apiserver-2');
+  const third = await startReadyServer(store, 'apiserver-2');
   t.strictSame((await getBinding('admin')).at('subjects'), [annSubject]);
   for (const server of [third, secondServer, firstServer]) await server.stop();
 });
 
 t.test('a starting apiserver repairs the roles of its cluster', async (t) => {
   const store = await openTestStore(createRealWorld({ host: 'test' }));
-  const firstServer = await readyServer(store);
+  const firstServer = await startReadyServer(store);
   const { call } = firstServer;
   const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
   const extraRule = { apiGroups: ['acme.com'], resources: ['things'], verbs: ['get'] };
-  await call('PATCH', `${rbac}/clusterroles/system:node-proxier`, {
+  await call('PATCH', `${rbacPath}/clusterroles/system:node-proxier`, {
     headers: mergePatchHeaders,
     body: { rules: [extraRule] },
   });
-  await call('PATCH', `${rbac}/clusterroles/system:kube-dns`, {
+  await call('PATCH', `${rbacPath}/clusterroles/system:kube-dns`, {
     headers: mergePatchHeaders,
     body: { metadata: { annotations: { [autoupdateAnnotation]: 'false' } }, rules: [] },
   });
-  await call('DELETE', `${rbac}/clusterrolebindings/system:discovery`);
-  await call('PATCH', `${rbac}/clusterrolebindings/system:basic-user`, {
+  await call('DELETE', `${rbacPath}/clusterrolebindings/system:discovery`);
+  await call('PATCH', `${rbacPath}/clusterrolebindings/system:basic-user`, {
     headers: mergePatchHeaders,
     body: { subjects: [{ kind: 'User', name: 'ann', apiGroup: 'rbac.authorization.k8s.io' }] },
   });
-  const secondServer = await readyServer(store, 'apiserver-1');
+  const secondServer = await startReadyServer(store, 'apiserver-1');
   t.teardown(async () => {
     await secondServer.stop();
     await firstServer.stop();
   });
-  const getRbacObject = async (path: string) => secondServer.call('GET', `${rbac}/${path}`);
+  const getRbacObject = async (path: string) => secondServer.call('GET', `${rbacPath}/${path}`);
   const defaultRules =
     bootstrapRoles({}).find(({ metadata }) => metadata.name === 'system:node-proxier')?.rules ?? [];
   t.strictSame((await getRbacObject('clusterroles/system:node-proxier')).at('rules'), [extraRule, ...defaultRules]);

@@ -7,11 +7,11 @@ import {
   type TokenClaims,
 } from '@kubelab/pki/tokens';
 import t from 'tap';
-import { eventually, readyServer } from '../harness.js';
+import { eventually, startReadyServer } from '../harness.js';
 import { serviceAccountsPath, createServiceAccount, requestToken, sendRequest, whoami } from './token-support.js';
 
 t.test('tokens of service accounts', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const { call } = server;
   const uid = await createServiceAccount(server, 'robot');
@@ -193,12 +193,12 @@ t.test('tokens of service accounts', async (t) => {
   });
 
   t.test('TokenReview returns the user and the audiences of a token, or the error', async (t) => {
-    const review = async (spec: object) => {
+    const reviewToken = async (spec: object) => {
       const response = await call('POST', '/apis/authentication.k8s.io/v1/tokenreviews', { body: { spec } });
       return { code: response.code, status: response.at('status'), message: response.at('message') };
     };
     const token = await requestToken(server, 'robot');
-    const { code, status } = await review({ token });
+    const { code, status } = await reviewToken({ token });
     t.equal(code, 201);
     t.match(status, {
       authenticated: true,
@@ -207,18 +207,18 @@ t.test('tokens of service accounts', async (t) => {
     });
     const vaultToken = await requestToken(server, 'robot', { audiences: ['vault', 'db'] });
     t.equal((await whoami(server, vaultToken)).code, 401, 'the token is for other audiences');
-    t.match((await review({ token: vaultToken, audiences: ['db', 'x'] })).status, {
+    t.match((await reviewToken({ token: vaultToken, audiences: ['db', 'x'] })).status, {
       authenticated: true,
       audiences: ['db'],
     });
-    t.strictSame((await review({ token: vaultToken })).status, {
+    t.strictSame((await reviewToken({ token: vaultToken })).status, {
       user: {},
       error:
         '[invalid bearer token, token audiences ["vault" "db"] is invalid for the target audiences ' +
         '["https://kubernetes.default.svc.cluster.local"]]',
     });
-    t.strictSame((await review({ token: 'nonsense' })).status, { user: {}, error: 'invalid bearer token' });
-    t.equal((await review({})).code, 400);
+    t.strictSame((await reviewToken({ token: 'nonsense' })).status, { user: {}, error: 'invalid bearer token' });
+    t.equal((await reviewToken({})).code, 400);
   });
 
   t.test('a token from a Secret is valid as long as the Secret contains it', async (t) => {

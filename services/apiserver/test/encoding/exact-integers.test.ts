@@ -1,12 +1,12 @@
 import t from 'tap';
-import { type CallOptions, eventually, readyServer } from '../harness.js';
+import { type CallOptions, eventually, startReadyServer } from '../harness.js';
 
 /** Above 2^53, so a JavaScript number cannot distinguish this integer from the next integer. */
 const largeInt = '1234567890123456789';
 const largeIntPlusOne = '1234567890123456790';
 
 t.test('custom resources keep 64-bit integers', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const int64Schema = { type: 'integer', format: 'int64' };
   const id = {
@@ -101,7 +101,7 @@ t.test('custom resources keep 64-bit integers', async (t) => {
   );
   t.equal(secondApply.at('metadata.resourceVersion'), revision, 'an equal write changes nothing');
 
-  const secondServer = await readyServer(server.store, 'apiserver-1', server.tokens);
+  const secondServer = await startReadyServer(server.store, 'apiserver-1', server.tokens);
   t.teardown(() => secondServer.stop());
   t.match(
     (await secondServer.call('GET', `${thingsPath}/a`)).text,
@@ -111,7 +111,7 @@ t.test('custom resources keep 64-bit integers', async (t) => {
 });
 
 t.test('built-in kinds accept integers above 2^53', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const text = `{"metadata":{"name":"c","generation":${largeInt}},"data":{"a":"${largeInt}"}}`;
   const createResponse = await server.call('POST', '/api/v1/namespaces/default/configmaps', {

@@ -102,9 +102,9 @@ t.test('a protobuf body is the k8s magic prefix followed by a runtime.Unknown en
     status: 'Success',
     code: 200,
   });
-  const raw = `0a060a0012001a001207${hexOfText('Success')}1a00220030c801`;
+  const statusHex = `0a060a0012001a001207${hexOfText('Success')}1a00220030c801`;
   const typeMeta = `0a02${hexOfText('v1')}1206${hexOfText('Status')}`;
-  t.equal(toHex(bytes), `6b3873000a0c${typeMeta}12${(raw.length / 2).toString(16)}${raw}1a002200`);
+  t.equal(toHex(bytes), `6b3873000a0c${typeMeta}12${(statusHex.length / 2).toString(16)}${statusHex}1a002200`);
 });
 
 t.test('values of special types survive a protobuf round trip', async (t) => {
@@ -148,8 +148,8 @@ t.test(
     const wrong = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: {}, spec: { replicas: 'x' } };
     t.throws(() => encodeProtobuf(wrong), new ProtobufError('the field replicas is not an integer'));
     t.throws(() => encodeProtobuf({ apiVersion: 'v1', kind: 'Nothing' }), ProtobufError);
-    const right = { ...wrong, spec: { replicas: 2 } };
-    t.strictSame(pick(decodeProtobuf(encodeProtobuf(right)), 'spec.replicas'), 2);
+    const validDeployment = { ...wrong, spec: { replicas: 2 } };
+    t.strictSame(pick(decodeProtobuf(encodeProtobuf(validDeployment)), 'spec.replicas'), 2);
   },
 );
 
@@ -214,11 +214,11 @@ t.test('a server responds in protobuf', async (t) => {
       t.strictSame(withoutZeros(decodeProtobuf(createResponse.bytes)), withoutZeros(jsonResponse.json));
       const getResponse = await call('GET', `${configMapsPath}/a`, { headers });
       t.strictSame(withoutZeros(decodeProtobuf(getResponse.bytes)), withoutZeros(jsonResponse.json));
-      const put = await call('PUT', `${configMapsPath}/a`, { body: makeConfigMap('a', { x: '2' }), headers });
-      t.strictSame(decodeProtobuf(put.bytes).data, { x: '2' });
-      const patch = { accept, 'content-type': 'application/merge-patch+json' };
-      const patched = await call('PATCH', `${configMapsPath}/a`, { body: { data: { y: '3' } }, headers: patch });
-      t.strictSame(decodeProtobuf(patched.bytes).data, { x: '2', y: '3' });
+      const putResponse = await call('PUT', `${configMapsPath}/a`, { body: makeConfigMap('a', { x: '2' }), headers });
+      t.strictSame(decodeProtobuf(putResponse.bytes).data, { x: '2' });
+      const patchHeaders = { accept, 'content-type': 'application/merge-patch+json' };
+      const patchResponse = await call('PATCH', `${configMapsPath}/a`, { body: { data: { y: '3' } }, headers: patchHeaders });
+      t.strictSame(decodeProtobuf(patchResponse.bytes).data, { x: '2', y: '3' });
       const list = await call('GET', configMapsPath, { headers });
       t.equal(list.headers['content-type'], type);
       const decodedList = decodeList(list.bytes);

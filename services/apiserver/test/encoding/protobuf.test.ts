@@ -101,8 +101,8 @@ function fieldsOf(key: string): Map<string, string> {
   const fields = [...(messages[key] ?? '').matchAll(/\d+([^\s:]+):(\S+)/g)];
   return new Map(
     fields.flatMap(([, name = '', type = '']) => {
-      const plain = type.replace(/[*[\]{}]/g, '');
-      return name === '^' ? [...fieldsOf(findMessageKey(plain, scope) ?? '')] : [[name, plain] as const];
+      const baseType = type.replace(/[*[\]{}]/g, '');
+      return name === '^' ? [...fieldsOf(findMessageKey(baseType, scope) ?? '')] : [[name, baseType] as const];
     }),
   );
 }

@@ -129,10 +129,10 @@ t.test('written YAML is parsed to the same value, by the rules of YAML 1.1 and 1
     ),
   }));
   const property = fc.asyncProperty(value, async (generatedValue) => {
-    const plain: unknown = JSON.parse(JSON.stringify(generatedValue));
+    const jsonValue: unknown = JSON.parse(JSON.stringify(generatedValue));
     for (const version of ['1.1', '1.2'] as const)
-      if (JSON.stringify(sorted(parse(yamlText(plain), { version }))) !== JSON.stringify(sorted(plain)))
-        throw new Error(yamlText(plain));
+      if (JSON.stringify(sorted(parse(yamlText(jsonValue), { version }))) !== JSON.stringify(sorted(jsonValue)))
+        throw new Error(yamlText(jsonValue));
   });
   await checkProperty(t, 'a value', property, 400);
 });

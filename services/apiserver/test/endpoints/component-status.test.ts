@@ -1,10 +1,10 @@
 import t from 'tap';
-import { type ApiResult, readyServer } from '../harness.js';
+import { type ApiResult, startReadyServer } from '../harness.js';
 
 const codeAndMessage = (response: ApiResult) => `${response.code} ${response.at('message')}`;
 
 t.test('component statuses and bindings', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const { call, world } = server;
   const statuses = '/api/v1/componentstatuses';

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { propertiesOf } from '@kubelab/world/helpers';
 import t from 'tap';
-import { readyServer } from '../harness.js';
+import { startReadyServer } from '../harness.js';
 
 t.test('deletecollection stops at a rejected object, except in a terminating namespace', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const { call } = server;
   const create = (path: string, name: string, spec?: object) =>

@@ -1,7 +1,7 @@
 import { groupVersionOf, groupVersions } from '@kubelab/api';
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
 import t from 'tap';
-import { type ApiResult, pick, readyServer } from '../harness.js';
+import { type ApiResult, pick, startReadyServer } from '../harness.js';
 import { publishedResources } from './discovery-facts.js';
 
 const aggregatedMediaType = (version: string) =>
@@ -16,7 +16,7 @@ function fieldAt(response: ApiResult, ...path: readonly string[]): unknown {
 }
 
 t.test('discovery and schema', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const { call } = server;
 
@@ -46,9 +46,9 @@ t.test('discovery and schema', async (t) => {
     }
     // packages/api/test/kinds.test.ts covers kinds that are newer than `publishedResources`.
     const resourceOf = (entry: string) => /^\S+ \w+/.exec(entry)?.[0];
-    const recorded = new Set(publishedResources.map(resourceOf));
+    const publishedNames = new Set(publishedResources.map(resourceOf));
     t.strictSame(
-      discoveredResources.filter((entry) => recorded.has(resourceOf(entry))).sort(),
+      discoveredResources.filter((entry) => publishedNames.has(resourceOf(entry))).sort(),
       publishedResources.toSorted(),
     );
   });
@@ -121,14 +121,14 @@ t.test('discovery and schema', async (t) => {
         }
       }
     }
-    const patch = fieldAt(v2, 'paths', '/apis/apps/v1/namespaces/{namespace}/deployments/{name}', 'patch');
-    t.strictSame(pick(patch, 'x-kubernetes-group-version-kind'), {
+    const patchOperation = fieldAt(v2, 'paths', '/apis/apps/v1/namespaces/{namespace}/deployments/{name}', 'patch');
+    t.strictSame(pick(patchOperation, 'x-kubernetes-group-version-kind'), {
       group: 'apps',
       version: 'v1',
       kind: 'Deployment',
     });
     t.ok(
-      asArray(pick(patch, 'parameters')).some((parameter) => pick(parameter, 'name') === 'fieldValidation'),
+      asArray(pick(patchOperation, 'parameters')).some((parameter) => pick(parameter, 'name') === 'fieldValidation'),
     );
   });
 
@@ -144,11 +144,11 @@ t.test('discovery and schema', async (t) => {
       const name = `${served.group === '' ? 'api' : 'apis'}/${groupVersionOf(served)}`;
       const document = await call('GET', `/openapi/v3/${name}`);
       const schemas = propertiesOf(document.at('components.schemas'));
-      const referred = new Set(
+      const referencedSchemas = new Set(
         [...document.text.matchAll(/"#\/components\/schemas\/([^"]+)"/g)].map(([, to = '']) => to),
       );
       t.strictSame(
-        [...referred].filter((to) => propertiesOf(schemas)[to] === undefined),
+        [...referencedSchemas].filter((to) => propertiesOf(schemas)[to] === undefined),
         [],
         name,
       );

@@ -3,7 +3,7 @@
 import { Metrics } from '@kubelab/telemetry';
 import t from 'tap';
 import { AccessMetrics } from '../../src/endpoints/monitoring/gate-metrics.js';
-import { admin, readyServer } from '../harness.js';
+import { admin, startReadyServer } from '../harness.js';
 
 t.test('authentication attempts are counted by their result', async (t) => {
   const metrics = new Metrics();
@@ -16,7 +16,7 @@ t.test('authentication attempts are counted by their result', async (t) => {
 });
 
 t.test('a server counts decisions by authorizer, and measures admission plugins', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const { call } = server;
   const configMapsPath = '/api/v1/namespaces/default/configmaps';
@@ -27,8 +27,8 @@ t.test('a server counts decisions by authorizer, and measures admission plugins'
   t.equal((await call('POST', missingNamespacePath, { body: { metadata: { name: 'a' } } })).code, 404);
   const { text } = await call('GET', '/metrics');
   t.match(text, 'apiserver_authorization_decisions_total{type="Node",name="node",decision="allowed"} ');
-  const admissionSeries = (rejected: boolean) =>
-    `apiserver_admission_controller_admission_duration_seconds_count{name="NamespaceLifecycle",type="admit",operation="CREATE",rejected="${rejected}"} `;
+  const admissionSeries = (isRejected: boolean) =>
+    `apiserver_admission_controller_admission_duration_seconds_count{name="NamespaceLifecycle",type="admit",operation="CREATE",rejected="${isRejected}"} `;
   t.match(text, admissionSeries(false));
   t.match(text, admissionSeries(true));
   const limitRangerSeries =

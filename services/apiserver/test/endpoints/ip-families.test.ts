@@ -1,7 +1,7 @@
 import { serviceKind } from '@kubelab/api';
 import t, { type Test } from 'tap';
 import { objectKey } from '../../src/storage/keys.js';
-import { type ApiResult, eventually, readyServer, type TestServer } from '../harness.js';
+import { type ApiResult, eventually, startReadyServer, type TestServer } from '../harness.js';
 
 const servicesPath = '/api/v1/namespaces/default/services';
 const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
@@ -99,7 +99,7 @@ async function checkCases(t: Test, { call }: TestServer, cases: readonly FamilyC
 }
 
 t.test('with one service range, Services have the IP families of a single-stack cluster', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   await checkCases(t, server, singleStack);
 
@@ -122,10 +122,10 @@ t.test('with one service range, Services have the IP families of a single-stack 
 
 t.test('in a dual-stack cluster', async (t) => {
   const serviceCidr = '127.96.0.0/16,fd00:96::/112';
-  const server = await readyServer(undefined, undefined, undefined, { serviceCidr });
+  const server = await startReadyServer(undefined, undefined, undefined, { serviceCidr });
   t.teardown(() => server.stop());
   const { call } = server;
-  const patch = (name: string, spec: object) =>
+  const patchService = (name: string, spec: object) =>
     call('PATCH', `${servicesPath}/${name}`, { body: { spec }, headers: mergePatchHeaders });
   const createService = (name: string, spec: object) =>
     call('POST', servicesPath, {
@@ -137,7 +137,7 @@ t.test('in a dual-stack cluster', async (t) => {
   await t.test('changing ipFamilyPolicy allocates or releases the second cluster IP', async (t) => {
     const createResponse = await createService('one', {});
     const primaryIp = createResponse.at('spec.clusterIP');
-    const dualStackResponse = await patch('one', { ipFamilyPolicy: 'PreferDualStack' });
+    const dualStackResponse = await patchService('one', { ipFamilyPolicy: 'PreferDualStack' });
     t.strictSame(familiesOf(dualStackResponse), ['PreferDualStack', ['IPv4', 'IPv6'], 2], dualStackResponse.text);
     t.equal(dualStackResponse.at('spec.clusterIP'), primaryIp);
     const secondaryIp = dualStackResponse.at('spec.clusterIPs.1');
@@ -145,9 +145,9 @@ t.test('in a dual-stack cluster', async (t) => {
     const taken = await createService('two', { clusterIP: secondaryIp });
     t.match(messageOf(taken), /provided IP is already allocated$/);
 
-    const shorter = await patch('one', { clusterIPs: [primaryIp] });
+    const shorter = await patchService('one', { clusterIPs: [primaryIp] });
     t.match(messageOf(shorter), /must be 'SingleStack' to release the secondary cluster IP$/);
-    const swapped = await patch('one', {
+    const swapped = await patchService('one', {
       clusterIP: secondaryIp,
       clusterIPs: [secondaryIp, primaryIp],
       ipFamilies: ['IPv6', 'IPv4'],
@@ -155,7 +155,7 @@ t.test('in a dual-stack cluster', async (t) => {
     t.equal(swapped.code, 422);
     t.match(messageOf(swapped), /may not change once set/);
 
-    const single = await patch('one', { ipFamilyPolicy: 'SingleStack' });
+    const single = await patchService('one', { ipFamilyPolicy: 'SingleStack' });
     t.strictSame(
       [...familiesOf(single), single.at('spec.clusterIPs.0')],
       ['SingleStack', ['IPv4'], 1, primaryIp],
@@ -165,26 +165,26 @@ t.test('in a dual-stack cluster', async (t) => {
 
   await t.test('ExternalName releases the cluster IPs, and ClusterIP allocates a new IP', async (t) => {
     await createService('named', { ipFamilyPolicy: 'RequireDualStack' });
-    const asExternalName = await patch('named', externalNameSpec);
+    const asExternalName = await patchService('named', externalNameSpec);
     t.strictSame(familiesOf(asExternalName), [undefined, undefined, 0], asExternalName.text);
-    const asClusterIp = await patch('named', { type: 'ClusterIP', externalName: null });
+    const asClusterIp = await patchService('named', { type: 'ClusterIP', externalName: null });
     t.strictSame(familiesOf(asClusterIp), ['SingleStack', ['IPv4'], 1], asClusterIp.text);
   });
 
   await t.test('a Service keeps both cluster IPs when the cluster becomes single-stack', async (t) => {
-    const prefers = await createService('prefers', { ipFamilyPolicy: 'PreferDualStack' });
-    const singleStackServer = await readyServer(server.store, 'apiserver-1', server.tokens);
+    const dualStackService = await createService('prefers', { ipFamilyPolicy: 'PreferDualStack' });
+    const singleStackServer = await startReadyServer(server.store, 'apiserver-1', server.tokens);
     t.teardown(() => singleStackServer.stop());
     const path = `${servicesPath}/prefers`;
     const body = { spec: { selector: { app: 'b' } } };
     const patchResponse = await singleStackServer.call('PATCH', path, { body, headers: mergePatchHeaders });
-    t.strictSame(patchResponse.at('spec.clusterIPs'), prefers.at('spec.clusterIPs'), patchResponse.text);
+    t.strictSame(patchResponse.at('spec.clusterIPs'), dualStackService.at('spec.clusterIPs'), patchResponse.text);
   });
 });
 
 t.test('the default ServiceCIDR describes the ranges', async (t) => {
   const serviceCidr = '10.96.0.0/16,fd00::/112';
-  const server = await readyServer(undefined, undefined, undefined, { serviceCidr });
+  const server = await startReadyServer(undefined, undefined, undefined, { serviceCidr });
   t.teardown(() => server.stop());
   const readServiceCidr = () => server.call('GET', '/apis/networking.k8s.io/v1/servicecidrs/kubernetes');
   await eventually('a condition is set', async () => (await readServiceCidr()).at('status.conditions') !== undefined);

@@ -26,7 +26,7 @@ const errorOf = (response: ApiResult) => (response.code < 300 ? '' : `${response
  * For these kinds, the apiserver writes the status shortly after creation. The test waits until the object
  * contains the given text.
  */
-const reportedByServer: Readonly<Record<string, string>> = {
+const statusTextByKind: Readonly<Record<string, string>> = {
   CustomResourceDefinition: 'Established',
   APIService: 'ServiceNotFound',
 };
@@ -85,24 +85,24 @@ t.test('every kind', async (t) => {
         createResponse.at('metadata.generation'),
         kind.hasGeneration || kind.group === 'autoscaling' ? 1 : undefined,
       );
-      const reported = reportedByServer[kind.kind];
-      if (reported !== undefined)
-        await eventually(reported, async () => (await call('GET', path)).text.includes(reported));
+      const statusText = statusTextByKind[kind.kind];
+      if (statusText !== undefined)
+        await eventually(statusText, async () => (await call('GET', path)).text.includes(statusText));
       const getResponse = await call('GET', path);
-      if (reported === undefined)
+      if (statusText === undefined)
         t.strictSame(getResponse.json, createResponse.json, 'a read equals the response to the create');
 
-      const put = await call('PUT', path, { body: getResponse.json });
-      t.equal(errorOf(put), '', 'update');
+      const putResponse = await call('PUT', path, { body: getResponse.json });
+      t.equal(errorOf(putResponse), '', 'update');
       t.equal(
-        put.at('metadata.resourceVersion') === getResponse.at('metadata.resourceVersion'),
+        putResponse.at('metadata.resourceVersion') === getResponse.at('metadata.resourceVersion'),
         kind.kind !== 'PersistentVolumeClaim',
         'writing the object back changes nothing, except in a new PVC',
       );
       const patch = { metadata: { labels: { patched: 'yes' } } };
-      const patched = await call('PATCH', path, { body: patch, headers: mergePatchHeaders });
-      t.equal(errorOf(patched), '', 'patch');
-      t.match(patched.json, patch);
+      const patchResponse = await call('PATCH', path, { body: patch, headers: mergePatchHeaders });
+      t.equal(errorOf(patchResponse), '', 'patch');
+      t.match(patchResponse.json, patch);
       const query = { fieldManager: 'test', force: 'true' };
       const applyConfiguration = {
         apiVersion: groupVersionOf(kind),
@@ -131,11 +131,11 @@ t.test('every kind', async (t) => {
       const listResponse = await call('GET', collectionPath, { query: { labelSelector: 'patched=yes' } });
       t.match(listResponse.json, { kind: kind.listKind, apiVersion: groupVersionOf(kind) });
       t.equal(listResponse.at('items.0.metadata.name'), name);
-      const printed = (
+      const tableResponse = (
         await call('GET', collectionPath, { headers: table, query: { labelSelector: 'patched=yes' } })
       ).json;
-      if (!isTable(printed)) throw new Error('no table');
-      const columns = printed.columnDefinitions.map((column) => ({
+      if (!isTable(tableResponse)) throw new Error('no table');
+      const columns = tableResponse.columnDefinitions.map((column) => ({
         ...column,
         name: column.name.replaceAll(' ', '-'),
       }));
@@ -145,9 +145,9 @@ t.test('every kind', async (t) => {
         .filter((part) => part !== '')
         .join(' | ');
       t.equal(headerLine, headers);
-      for (const cell of printed.rows[0]?.cells ?? [undefined])
+      for (const cell of tableResponse.rows[0]?.cells ?? [undefined])
         t.match(typeof cell, /^(string|number|boolean)$/, `a cell of ${kind.kind}`);
-      if (cells !== undefined) t.match(printed.rows[0]?.cells, cells, 'cells');
+      if (cells !== undefined) t.match(tableResponse.rows[0]?.cells, cells, 'cells');
 
       const deleteResponse = await call('DELETE', path, { body: { propagationPolicy: 'Background' } });
       t.equal(errorOf(deleteResponse), '', 'delete');

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { readNodePorts } from '../../src/objects/strategies/node-ports.js';
-import { readyServer } from '../harness.js';
+import { startReadyServer } from '../harness.js';
 
 t.test('TCP ports get the preferred NodePorts in order; reserved ones must be requested', async (t) => {
   const nodePorts = {
@@ -8,7 +8,7 @@ t.test('TCP ports get the preferred NodePorts in order; reserved ones must be re
     // Only 30081-30086 stay available, so the test notices if a random allocation takes a preferred port.
     reserved: readNodePorts('reserved', ['30000-30080', '30087-32767']),
   };
-  const server = await readyServer(undefined, undefined, undefined, { nodePorts });
+  const server = await startReadyServer(undefined, undefined, undefined, { nodePorts });
   t.teardown(() => server.stop());
   const createService = (spec: object) =>
     server.call('POST', '/api/v1/namespaces/default/services', {

@@ -1,6 +1,6 @@
 import { statusText } from '@kubelab/api/printing';
 import t from 'tap';
-import { type ApiResult, readyServer } from '../harness.js';
+import { type ApiResult, startReadyServer } from '../harness.js';
 
 const podsPath = '/api/v1/namespaces/default/pods';
 const configMapsPath = '/api/v1/namespaces/default/configmaps';
@@ -30,7 +30,7 @@ const statusOf = (response: ApiResult) => ({
 });
 
 t.test('objects', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const { call } = server;
   const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
@@ -58,11 +58,11 @@ t.test('objects', async (t) => {
 
   t.test('a no-op update or patch keeps the resourceVersion', async (t) => {
     const originalResponse = await call('GET', `${configMapsPath}/a`);
-    const put = await call('PUT', `${configMapsPath}/a`, { body: originalResponse.json });
-    const patched = await call('PATCH', `${configMapsPath}/a`, { body: { data: { x: '1' } }, headers: mergePatchHeaders });
+    const putResponse = await call('PUT', `${configMapsPath}/a`, { body: originalResponse.json });
+    const patchResponse = await call('PATCH', `${configMapsPath}/a`, { body: { data: { x: '1' } }, headers: mergePatchHeaders });
     const originalVersion = originalResponse.at('metadata.resourceVersion');
     t.strictSame(
-      [put, patched].map((response) => response.at('metadata.resourceVersion')),
+      [putResponse, patchResponse].map((response) => response.at('metadata.resourceVersion')),
       [originalVersion, originalVersion],
     );
   });
@@ -78,17 +78,17 @@ t.test('objects', async (t) => {
   });
 
   t.test('a patch that conflicts with another write is retried on the updated object', async (t) => {
-    let raced = false;
+    let hasRaced = false;
     server.store.beforeTxn = async (request) => {
       const key = Buffer.from(request.success[0]?.type === 'put' ? request.success[0].key : []).toString();
-      if (raced || key !== '/registry/core/configmaps/default/a') return;
-      raced = true;
+      if (hasRaced || key !== '/registry/core/configmaps/default/a') return;
+      hasRaced = true;
       await call('PATCH', `${configMapsPath}/a`, { body: { data: { other: '1' } }, headers: mergePatchHeaders });
     };
-    const patched = await call('PATCH', `${configMapsPath}/a`, { body: { data: { mine: '1' } }, headers: mergePatchHeaders });
+    const patchResponse = await call('PATCH', `${configMapsPath}/a`, { body: { data: { mine: '1' } }, headers: mergePatchHeaders });
     server.store.beforeTxn = () => undefined;
-    t.ok(raced);
-    t.match(patched.at('data'), { mine: '1', other: '1' });
+    t.ok(hasRaced);
+    t.match(patchResponse.at('data'), { mine: '1', other: '1' });
   });
 
   t.test('dryRun does everything except the write', async (t) => {
@@ -195,10 +195,10 @@ t.test('objects', async (t) => {
       code: 422,
       message: /provided port is already allocated/,
     });
-    const put = await call('PUT', `${servicesPath}/one`, {
+    const putResponse = await call('PUT', `${servicesPath}/one`, {
       body: makeService('one', { type: 'NodePort', selector: { a: 'b' } }),
     });
-    t.strictSame([put.at('spec.clusterIP'), put.at('spec.ports.0.nodePort')], [ip, port]);
+    t.strictSame([putResponse.at('spec.clusterIP'), putResponse.at('spec.ports.0.nodePort')], [ip, port]);
     await call('DELETE', `${servicesPath}/one`);
     const reusedIpResponse = await call('POST', servicesPath, { body: makeService('two', { clusterIP: ip }) });
     t.equal(reusedIpResponse.code, 201);
@@ -227,20 +227,20 @@ t.test('objects', async (t) => {
     const spec = { type: 'LoadBalancer', allocateLoadBalancerNodePorts: false };
     const loadBalancer = await call('POST', servicesPath, { body: makeService('balanced', spec) });
     t.equal(loadBalancer.at('spec.ports.0.nodePort'), undefined);
-    const policy = (externalTrafficPolicy: string, overrides = {}) => ({
+    const trafficPolicyPatch = (externalTrafficPolicy: string, overrides = {}) => ({
       body: { spec: { externalTrafficPolicy, ...overrides } },
       headers: mergePatchHeaders,
     });
-    const localPolicy = await call('PATCH', `${servicesPath}/balanced`, policy('Local'));
+    const localPolicy = await call('PATCH', `${servicesPath}/balanced`, trafficPolicyPatch('Local'));
     const healthCheckPort = Number(localPolicy.at('spec.healthCheckNodePort'));
     t.ok(healthCheckPort >= 30_000 && healthCheckPort <= 32_767, 'the policy Local allocates a healthCheckNodePort');
     t.match(
-      statusOf(await call('PATCH', `${servicesPath}/balanced`, policy('Local', { healthCheckNodePort: 30_000 }))),
+      statusOf(await call('PATCH', `${servicesPath}/balanced`, trafficPolicyPatch('Local', { healthCheckNodePort: 30_000 }))),
       { code: 422, message: /spec.healthCheckNodePort: Forbidden: field is immutable/ },
     );
     const taken = makeService('taken', { type: 'NodePort', ports: [{ port: 1, nodePort: healthCheckPort }] });
     t.match(statusOf(await call('POST', servicesPath, { body: taken })), { message: /already allocated/ });
-    const clusterPolicy = await call('PATCH', `${servicesPath}/balanced`, policy('Cluster'));
+    const clusterPolicy = await call('PATCH', `${servicesPath}/balanced`, trafficPolicyPatch('Cluster'));
     t.equal(clusterPolicy.at('spec.healthCheckNodePort'), undefined);
     t.equal((await call('POST', servicesPath, { body: taken })).code, 201, 'the port is free again');
     const externalNamePatch = { spec: { type: 'ExternalName', externalName: 'a.b' } };
@@ -365,8 +365,8 @@ t.test('objects', async (t) => {
 });
 
 t.test('two apiservers with the same store never assign an address twice', async (t) => {
-  const firstServer = await readyServer();
-  const secondServer = await readyServer(firstServer.store, 'apiserver-1');
+  const firstServer = await startReadyServer();
+  const secondServer = await startReadyServer(firstServer.store, 'apiserver-1');
   t.teardown(() => Promise.all([firstServer.stop(), secondServer.stop()]));
   const body = (name: string) => makeService(name, { clusterIP: '127.96.0.77' });
   const responses = await Promise.all([

@@ -1,7 +1,7 @@
 import t from 'tap';
-import { pick, readyServer } from '../harness.js';
+import { pick, startReadyServer } from '../harness.js';
 
-const server = await readyServer();
+const server = await startReadyServer();
 t.teardown(() => server.stop());
 const { call } = server;
 const configMapsPath = '/api/v1/namespaces/default/configmaps';

@@ -3,11 +3,11 @@
 
 import t from 'tap';
 import { createInProcessTransport } from '../../src/index.js';
-import { type ApiResult, admin, pick, readyServer, type TestServer } from '../harness.js';
+import { type ApiResult, admin, pick, startReadyServer, type TestServer } from '../harness.js';
 
 const configMapsPath = '/api/v1/namespaces/reading/configmaps';
 const tableOf = (version: string) => `application/json;as=Table;v=${version};g=meta.k8s.io`;
-const partialOf = (kind: string) => `application/json;as=${kind};v=v1;g=meta.k8s.io`;
+const metadataMediaType = (kind: string) => `application/json;as=${kind};v=v1;g=meta.k8s.io`;
 
 /**
  * Revisions that the tests use: before `c3` was created, the current one, and one that does not exist yet.
@@ -106,17 +106,17 @@ const listCases: readonly (readonly [string, QueryBuilder, ExpectedResult])[] = 
     () => ({ sendInitialEvents: 'true' }),
     invalidOptionsError('sendInitialEvents: Forbidden: sendInitialEvents is forbidden for list'),
   ],
-  ['continue', (r) => ({ continue: r.continue }), ['c2', 'c3']],
-  ['continue, limit', (r) => ({ continue: r.continue, limit: '1' }), ['c2']],
-  ['continue at 0', (r) => ({ continue: r.continue, resourceVersion: '0' }), ['c2', 'c3']],
+  ['continue', (revisions) => ({ continue: revisions.continue }), ['c2', 'c3']],
+  ['continue, limit', (revisions) => ({ continue: revisions.continue, limit: '1' }), ['c2']],
+  ['continue at 0', (revisions) => ({ continue: revisions.continue, resourceVersion: '0' }), ['c2', 'c3']],
   [
     'continue at n',
-    (r) => ({ continue: r.continue, resourceVersion: r.now }),
+    (revisions) => ({ continue: revisions.continue, resourceVersion: revisions.now }),
     [400, /^specifying resource version is not allowed when using continue$/],
   ],
   [
     'continue, match',
-    (r) => ({ continue: r.continue, ...versionMatch('Exact', r.now) }),
+    (revisions) => ({ continue: revisions.continue, ...versionMatch('Exact', revisions.now) }),
     invalidOptionsError('resourceVersionMatch is forbidden when continue is provided'),
   ],
   [
@@ -151,7 +151,7 @@ const listCases: readonly (readonly [string, QueryBuilder, ExpectedResult])[] = 
     ({ now }) => ({ labelSelector: 'odd', limit: '2', ...versionMatch('Exact', now) }),
     ['c1', 'c3'],
   ],
-  ['labels, continue', (r) => ({ labelSelector: 'odd', continue: r.continue }), ['c3']],
+  ['labels, continue', (revisions) => ({ labelSelector: 'odd', continue: revisions.continue }), ['c3']],
   ['name', () => ({ fieldSelector: 'metadata.name=c2' }), ['c2']],
   ['not a name', () => ({ fieldSelector: 'metadata.name!=c2' }), ['c1', 'c3']],
   ['namespace', () => ({ fieldSelector: 'metadata.namespace==reading,metadata.name=c1' }), ['c1']],
@@ -273,7 +273,7 @@ async function collectWatch(
 }
 
 t.test('reading', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const { call } = server;
   const createConfigMap = (name: string, labels: object) =>
@@ -378,21 +378,21 @@ t.test('reading', async (t) => {
     const betaTable = await call('GET', configMapsPath, { headers: { accept: tableOf('v1beta1') } });
     t.equal(betaTable.at('apiVersion'), 'meta.k8s.io/v1beta1');
     t.equal((await call('GET', configMapsPath, { headers: { accept: tableOf('v9') } })).code, 406);
-    const partial = await call('GET', configMapsPath, { headers: { accept: partialOf('PartialObjectMetadataList') } });
-    t.match(partial.json, {
+    const metadataList = await call('GET', configMapsPath, { headers: { accept: metadataMediaType('PartialObjectMetadataList') } });
+    t.match(metadataList.json, {
       kind: 'PartialObjectMetadataList',
       items: [{ kind: 'PartialObjectMetadata', metadata: { name: 'c1' } }],
     });
-    t.notMatch(partial.text, '"data"');
+    t.notMatch(metadataList.text, '"data"');
     const single = await call('GET', `${configMapsPath}/c1`, {
-      headers: { accept: partialOf('PartialObjectMetadata') },
+      headers: { accept: metadataMediaType('PartialObjectMetadata') },
     });
     t.match(single.json, { kind: 'PartialObjectMetadata', apiVersion: 'meta.k8s.io/v1' });
-    const preferred = await call('GET', configMapsPath, {
+    const yamlList = await call('GET', configMapsPath, {
       headers: { accept: 'application/json;q=0.5, application/yaml' },
     });
     t.match(
-      preferred.text,
+      yamlList.text,
       /^apiVersion: v1\nitems:\n- data:\n[\s\S]*\nkind: ConfigMapList\nmetadata:\n {2}resourceVersion: "\d+"\n$/,
     );
     const emptyYamlList = await call('GET', configMapsPath, {
@@ -402,9 +402,9 @@ t.test('reading', async (t) => {
     t.match(emptyYamlList.text, /^apiVersion: v1\nitems: \[\]\nkind: ConfigMapList\n/);
     const queries: readonly Query[] = [{}, { labelSelector: 'none' }];
     for (const query of queries) {
-      const plain = await call('GET', configMapsPath, { query });
+      const compactResponse = await call('GET', configMapsPath, { query });
       const curlResponse = await call('GET', configMapsPath, { query, headers: { 'user-agent': 'curl/8.0' } });
-      t.strictSame(curlResponse.json, plain.json);
+      t.strictSame(curlResponse.json, compactResponse.json);
       t.equal(curlResponse.text.trimEnd(), JSON.stringify(curlResponse.json, null, 2), 'curl gets indented JSON');
       t.equal(
         (
@@ -413,7 +413,7 @@ t.test('reading', async (t) => {
             headers: { 'user-agent': 'curl/8.0' },
           })
         ).text,
-        plain.text,
+        compactResponse.text,
       );
     }
   });
@@ -443,15 +443,15 @@ t.test('reading', async (t) => {
 });
 
 t.test('requests such as reviews cannot be displayed as tables', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
-  const review = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
+  const reviewPath = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
   const body = { spec: { resourceAttributes: { verb: 'get', resource: 'pods' } } };
   const accountsPath = '/api/v1/namespaces/default/serviceaccounts';
   await server.call('POST', accountsPath, { body: { metadata: { name: 'one' } } });
   const accept = tableOf('v1');
   for (const [target, sent] of [
-    [review, body],
+    [reviewPath, body],
     [`${accountsPath}/one/token`, { spec: {} }],
   ] as const) {
     const rejection = await server.call('POST', target, { body: sent, headers: { accept } });

@@ -1,11 +1,11 @@
 import t from 'tap';
-import { readyServer } from '../harness.js';
+import { startReadyServer } from '../harness.js';
 
 const namespacePath = '/api/v1/namespaces/default';
 const headers = { 'content-type': 'application/apply-patch+yaml' };
 
 t.test('repeated and concurrent writes', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const { call } = server;
   const apply = (fieldManager: string, collectionPath: string, object: object) =>

@@ -4,7 +4,7 @@ import { groupVersionOf, groupVersions, kindsOf, reviewKinds, viewKinds } from '
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
 import t from 'tap';
 import { commonNameAttribute, createCsr } from '../auth/certificate-requests.js';
-import { type ApiResult, pick, readyServer } from '../harness.js';
+import { type ApiResult, pick, startReadyServer } from '../harness.js';
 
 const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
 const applyHeaders = { 'content-type': 'application/apply-patch+yaml' };
@@ -19,12 +19,12 @@ function asArray(value: unknown): readonly unknown[] {
 }
 
 t.test('the API surface', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const { call } = server;
 
   t.test('discovery lists all kinds, in both formats, with the preferred version first', async (t) => {
-    const plain: string[] = [];
+    const legacyEntries: string[] = [];
     const groups = asArray((await call('GET', '/apis')).at('groups'));
     const groupNames = groups.map((group) => pick(group, 'name'));
     t.equal(new Set(groupNames).size, groupNames.length, 'a group is listed once');
@@ -38,7 +38,7 @@ t.test('the API surface', async (t) => {
       const groupVersion = groupVersionOf(served);
       const path = served.group === '' ? `/api/${groupVersion}` : `/apis/${groupVersion}`;
       for (const resource of asArray((await call('GET', path)).at('resources')))
-        plain.push(`${groupVersion} ${String(pick(resource, 'name'))} ${String(pick(resource, 'kind'))}`);
+        legacyEntries.push(`${groupVersion} ${String(pick(resource, 'name'))} ${String(pick(resource, 'kind'))}`);
     }
     const accept = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
     const aggregatedEntries: string[] = [];
@@ -57,9 +57,9 @@ t.test('the API surface', async (t) => {
               );
           }
     }
-    t.strictSame(aggregatedEntries, plain);
+    t.strictSame(aggregatedEntries, legacyEntries);
     for (const kind of [...kindsOf({}), ...viewKinds, ...reviewKinds])
-      t.ok(plain.includes(`${groupVersionOf(kind)} ${kind.resource} ${kind.kind}`), kind.kind);
+      t.ok(legacyEntries.includes(`${groupVersionOf(kind)} ${kind.resource} ${kind.kind}`), kind.kind);
   });
 
   t.test('OpenAPI has every group and version, with descriptions and enums', async (t) => {
@@ -103,11 +103,11 @@ t.test('the API surface', async (t) => {
     t.equal(v2.at('spec.targetCPUUtilizationPercentage'), undefined);
     const behavior = { scaleDown: { stabilizationWindowSeconds: 7 } };
     await call('PATCH', `${hpasPath('v2')}/h`, { body: { spec: { behavior } }, headers: mergePatchHeaders });
-    const patched = await call('PATCH', `${hpasPath('v1')}/h`, {
+    const patchResponse = await call('PATCH', `${hpasPath('v1')}/h`, {
       body: { spec: { maxReplicas: 4 } },
       headers: mergePatchHeaders,
     });
-    t.match(patched.json, { apiVersion: 'autoscaling/v1', spec: { ...spec, maxReplicas: 4 } });
+    t.match(patchResponse.json, { apiVersion: 'autoscaling/v1', spec: { ...spec, maxReplicas: 4 } });
     const updatedHpa = await call('GET', `${hpasPath('v2')}/h`);
     t.match(updatedHpa.at('spec'), { maxReplicas: 4, behavior }, 'fields that v1 lacks are kept');
     t.equal((await call('GET', hpasPath('v1'))).at('apiVersion'), 'autoscaling/v1');
@@ -179,14 +179,14 @@ t.test('the API surface', async (t) => {
     const certificate = btoa(server.caPem);
     const status = { conditions, certificate };
     const body = { ...propertiesOf(createResponse.json), spec: { ...spec, username: 'root' }, status };
-    const put = await call('PUT', `${path}/c/approval`, { body });
-    t.equal(put.at('spec.username'), 'jane');
-    t.match(put.at('status'), { conditions, certificate: undefined });
-    t.match(put.at('status.conditions.0'), { lastUpdateTime: /Z$/, lastTransitionTime: /Z$/ });
+    const approvalResponse = await call('PUT', `${path}/c/approval`, { body });
+    t.equal(approvalResponse.at('spec.username'), 'jane');
+    t.match(approvalResponse.at('status'), { conditions, certificate: undefined });
+    t.match(approvalResponse.at('status.conditions.0'), { lastUpdateTime: /Z$/, lastTransitionTime: /Z$/ });
     const patch = { metadata: { annotations: { by: 'hand' } } };
     const annotatedCsr = await call('PATCH', `${path}/c/approval`, { body: patch, headers: mergePatchHeaders });
     t.strictSame(annotatedCsr.at('metadata.annotations'), { by: 'hand' });
-    t.strictSame(annotatedCsr.at('status'), put.at('status'));
+    t.strictSame(annotatedCsr.at('status'), approvalResponse.at('status'));
     const issuedCsr = await call('PATCH', `${path}/c/status`, {
       body: { status: { certificate } },
       headers: mergePatchHeaders,

@@ -2,13 +2,13 @@ import { newTraceparent, silentTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { traceAnnotation } from '../../src/objects/trace-annotation.js';
-import { readyServer } from '../harness.js';
+import { startReadyServer } from '../harness.js';
 import { configMapsPath } from '../watching.js';
 
 t.test('creating an object with a trace annotation adds a child span to the annotated trace', async (t) => {
   const world = createRealWorld({ host: 'test' });
   const telemetry = silentTelemetry(world, 'apiserver', 'apiserver-0');
-  const server = await readyServer(undefined, undefined, undefined, { telemetry });
+  const server = await startReadyServer(undefined, undefined, undefined, { telemetry });
   t.teardown(() => server.stop());
   const annotatedTraceparent = telemetry.tracer.sampledRoot();
   const [, traceId, annotatedSpanId] = annotatedTraceparent.split('-');

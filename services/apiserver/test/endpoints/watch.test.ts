@@ -1,18 +1,18 @@
 import t from 'tap';
-import { eventually, pick, readyServer } from '../harness.js';
+import { eventually, pick, startReadyServer } from '../harness.js';
 import { configMapsPath, startWatch } from '../watching.js';
 
 const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
 
 t.test('lists and watches', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const { call, store } = server;
   const createConfigMap = (name: string, labels: object = {}) =>
     call('POST', configMapsPath, { body: { metadata: { name, labels } } });
   const setLabels = (name: string, labels: object) =>
     call('PATCH', `${configMapsPath}/${name}`, { body: { metadata: { labels } }, headers: mergePatchHeaders });
-  const revisionOf = async () => String((await call('GET', configMapsPath)).at('metadata.resourceVersion'));
+  const currentRevision = async () => String((await call('GET', configMapsPath)).at('metadata.resourceVersion'));
 
   t.test('all pages of a list have the same revision, despite concurrent writes', async (t) => {
     for (const name of ['a', 'b', 'c']) await createConfigMap(name);
@@ -40,7 +40,7 @@ t.test('lists and watches', async (t) => {
   });
 
   t.test('a list honours exact and minimum resourceVersions, and rejects invalid values', async (t) => {
-    const revision = await revisionOf();
+    const revision = await currentRevision();
     await createConfigMap('e');
     const exactQuery = { resourceVersion: revision, resourceVersionMatch: 'Exact' };
     const exactList = await call('GET', configMapsPath, { query: exactQuery });
@@ -53,7 +53,7 @@ t.test('lists and watches', async (t) => {
   });
 
   t.test('a list includes an object that was just created through another apiserver', async (t) => {
-    const secondServer = await readyServer(store, 'apiserver-1');
+    const secondServer = await startReadyServer(store, 'apiserver-1');
     t.teardown(() => secondServer.stop());
     await createConfigMap('fresh');
     const listed = await secondServer.call('GET', configMapsPath);
@@ -61,7 +61,7 @@ t.test('lists and watches', async (t) => {
   });
 
   t.test('a watch continues after a list without a gap, with the trace of each write', async (t) => {
-    const resourceVersion = await revisionOf();
+    const resourceVersion = await currentRevision();
     const createResponse = await createConfigMap('w1');
     const watch = await startWatch(server, { resourceVersion });
     await setLabels('w1', { x: 'y' });
@@ -79,7 +79,7 @@ t.test('lists and watches', async (t) => {
     'objects that start or stop matching a selector are added to or deleted from its watch',
     async (t) => {
       await createConfigMap('s1', { tier: 'x' });
-      const resourceVersion = await revisionOf();
+      const resourceVersion = await currentRevision();
       const watch = await startWatch(server, { resourceVersion, labelSelector: 'tier=x' });
       await createConfigMap('unseen');
       await setLabels('s1', { tier: 'y' });
@@ -93,7 +93,7 @@ t.test('lists and watches', async (t) => {
 
   t.test('a watch as a Table sends the column definitions once', async (t) => {
     const accept = 'application/json;as=Table;v=v1;g=meta.k8s.io,application/json';
-    const watch = await startWatch(server, { resourceVersion: await revisionOf() }, accept);
+    const watch = await startWatch(server, { resourceVersion: await currentRevision() }, accept);
     await createConfigMap('t1');
     await createConfigMap('t2');
     await eventually('two events', () => watch.events.length >= 2);
@@ -121,7 +121,7 @@ t.test('lists and watches', async (t) => {
   });
 
   t.test('a cache that missed events ends its watches, and recovers', async (t) => {
-    const watch = await startWatch(server, { resourceVersion: await revisionOf() });
+    const watch = await startWatch(server, { resourceVersion: await currentRevision() });
     store.breakWatches();
     await watch.finished;
     t.match(watch.events.at(-1), { type: 'ERROR', object: { code: 410, reason: 'Expired' } });

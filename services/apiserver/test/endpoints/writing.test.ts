@@ -1,5 +1,5 @@
 import t from 'tap';
-import { type ApiResult, eventually, readyServer } from '../harness.js';
+import { type ApiResult, eventually, startReadyServer } from '../harness.js';
 
 const v1 = '/api/v1/namespaces/default';
 const podsPath = `${v1}/pods`;
@@ -16,7 +16,7 @@ const makePod = (name: string, containerFields: object = {}, labels: object = {}
 });
 
 t.test('writing', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const { call } = server;
   const create = async (path: string, body: object) => {
@@ -304,8 +304,8 @@ t.test('writing', async (t) => {
         body: { spec: { containers: [{ name: 'c', resources }] } },
         headers: strategic,
       });
-    const resized = await resize({ requests: { cpu: '200m' } });
-    t.equal(resized.at('spec.containers.0.resources.requests.cpu'), '200m', codeAndMessage(resized));
+    const resizedPod = await resize({ requests: { cpu: '200m' } });
+    t.equal(resizedPod.at('spec.containers.0.resources.requests.cpu'), '200m', codeAndMessage(resizedPod));
     t.match(
       codeAndMessage(
         await resize({ limits: { cpu: '200m', memory: '1Mi' }, requests: { cpu: '200m', memory: '1Mi' } }),
@@ -320,7 +320,7 @@ t.test('writing', async (t) => {
 });
 
 t.test('concurrent creates with generateName get distinct names', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const created = await Promise.all(
     Array.from({ length: 20 }, () =>

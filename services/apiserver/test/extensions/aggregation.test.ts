@@ -9,7 +9,7 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import t from 'tap';
 import { WebSocket } from 'ws';
 import { createInProcessTransport } from '../../src/index.js';
-import { admin, eventually, pick, readyServer, type TestServer } from '../harness.js';
+import { admin, eventually, pick, startReadyServer, type TestServer } from '../harness.js';
 import { startExtension, type TestExtension } from './extension-server.js';
 
 const apiServicesPath = '/apis/apiregistration.k8s.io/v1/apiservices';
@@ -27,7 +27,7 @@ async function availabilityOf({ call }: TestServer, which = wardleApiName): Prom
   return `${pick(availableCondition, 'status')} ${pick(availableCondition, 'reason')}`;
 }
 
-async function post({ call }: TestServer, path: string, body: object): Promise<void> {
+async function createObject({ call }: TestServer, path: string, body: object): Promise<void> {
   const response = await call('POST', path, { body });
   if (response.code !== 201) throw new Error(response.text);
 }
@@ -44,13 +44,13 @@ const slice = (port: number) => ({
 });
 
 t.test('an extension apiserver', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   const { call, world } = server;
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-extension-'));
   const authConfigPath = '/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication';
   await eventually('the CA is published', async () => (await call('GET', authConfigPath)).code === 200);
-  const published = await call('GET', authConfigPath);
-  const publishedValue = (key: string) => String(propertiesOf(published.at('data'))[key]);
+  const authConfigMap = await call('GET', authConfigPath);
+  const publishedValue = (key: string) => String(propertiesOf(authConfigMap.at('data'))[key]);
   const extension: TestExtension = await startExtension(
     world,
     folder,
@@ -66,24 +66,24 @@ t.test('an extension apiserver', async (t) => {
   t.equal(publishedValue('requestheader-allowed-names'), '["apiserver-0"]');
 
   t.test('conditions explain why an API service is unavailable, until it is available', async (t) => {
-    const reference = { name: 'wardle', namespace: 'default' };
+    const serviceRef = { name: 'wardle', namespace: 'default' };
     const spec = {
       group: 'wardle.example.com',
       version: 'v1alpha1',
-      service: reference,
+      service: serviceRef,
       groupPriorityMinimum: 2000,
       versionPriority: 200,
       caBundle: extension.caBundle,
     };
-    await post(server, apiServicesPath, { metadata: { name: wardleApiName }, spec });
+    await createObject(server, apiServicesPath, { metadata: { name: wardleApiName }, spec });
     await eventually('no Service', async () => (await availabilityOf(server)) === 'False ServiceNotFound');
     const unavailableResponse = await call('GET', flundersPath);
     t.strictSame([unavailableResponse.code, unavailableResponse.text], [503, 'service unavailable\n']);
-    await post(server, '/api/v1/namespaces/default/services', service);
+    await createObject(server, '/api/v1/namespaces/default/services', service);
     await eventually('no slices', async () => (await availabilityOf(server)) === 'False EndpointsNotFound');
     extension.discoveryCode = 500;
     const slices = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices';
-    await post(server, slices, { ...slice(extension.port), endpoints: [] });
+    await createObject(server, slices, { ...slice(extension.port), endpoints: [] });
     await eventually('no endpoints', async () => (await availabilityOf(server)) === 'False MissingEndpoints');
     await call('PUT', `${slices}/wardle`, { body: slice(extension.port) });
     await eventually(
@@ -120,7 +120,7 @@ t.test('an extension apiserver', async (t) => {
     );
     const proxiedRequest = extension.requests.at(-1);
     t.match(proxiedRequest, { method: 'POST', url: `${flundersPath}?fieldManager=a%20b`, body: '{"kind":"Flunder"}' });
-    t.equal(proxiedRequest?.proxy, 'apiserver-0', 'the certificate is that of the published front proxy');
+    t.equal(proxiedRequest?.proxyCommonName, 'apiserver-0', 'the certificate is that of the published front proxy');
     const headerValues = (key: string) =>
       proxiedRequest?.headers[key]?.map((value) => Buffer.from(value, 'latin1').toString());
     t.strictSame(headerValues('x-remote-user'), ['jané']);
@@ -133,7 +133,7 @@ t.test('an extension apiserver', async (t) => {
     const requestsBefore = extension.requests.length;
     const nobody = { name: 'nobody', groups: ['system:authenticated'] };
     t.equal((await call('GET', flundersPath, { user: nobody })).code, 403);
-    const root = '/apis/wardle.example.com/v1alpha1/namespaces';
+    const namespacesPath = '/apis/wardle.example.com/v1alpha1/namespaces';
     for (const path of [
       'default/flunders?/a',
       'default/flunders/a%2Fb',
@@ -142,7 +142,7 @@ t.test('an extension apiserver', async (t) => {
       'a/%2e%2E/b/flunders',
     ])
       t.equal(
-        (await call('GET', `${root}/${path}`)).code,
+        (await call('GET', `${namespacesPath}/${path}`)).code,
         400,
         `the extension server could interpret ${path} differently`,
       );
@@ -182,10 +182,10 @@ t.test('an extension apiserver', async (t) => {
     const { certPem: cert, keyPem: key } = identities.admin ?? {};
     const { port } = apiserver.secureAddress;
     const headers = { 'content-type': 'application/json' };
-    const pair = { cert, key, ca: server.caPem, agent: false as const };
+    const tlsOptions = { cert, key, ca: server.caPem, agent: false as const };
     const target = { host: 'localhost', port, method: 'POST', path: flundersPath, headers };
     const code = await new Promise((resolve, reject) => {
-      const sent = request({ ...pair, ...target }, (response) => {
+      const sent = request({ ...tlsOptions, ...target }, (response) => {
         response.resume();
         response.on('end', () => resolve(response.statusCode));
       });
@@ -202,13 +202,13 @@ t.test('an extension apiserver', async (t) => {
     const { certPem: cert, keyPem: key } = server.identities.admin ?? {};
     const url = `wss://localhost:${server.apiserver.secureAddress.port}${flundersPath}/one/connect`;
     const socket = new WebSocket(url, { cert, key, ca: server.caPem });
-    const received = await new Promise((resolve, reject) => {
+    const echoedMessage = await new Promise((resolve, reject) => {
       socket.on('error', reject);
       socket.on('open', () => socket.send('hello'));
       socket.on('message', (data) => resolve(String(data)));
     });
     socket.terminate();
-    t.equal(received, 'kubernetes-admin: hello');
+    t.equal(echoedMessage, 'kubernetes-admin: hello');
   });
 
   t.test('discovery and OpenAPI include an extension API', async (t) => {
@@ -262,7 +262,7 @@ t.test('an extension apiserver', async (t) => {
   t.test("the extension's ServiceAccount can delegate authentication and authorization", async (t) => {
     const account = 'system:serviceaccount:default:wardle';
     const user = { name: account, groups: ['system:serviceaccounts', 'system:authenticated'] };
-    const rbac = '/apis/rbac.authorization.k8s.io/v1';
+    const rbacPath = '/apis/rbac.authorization.k8s.io/v1';
     const subjects = [{ kind: 'ServiceAccount', name: 'wardle', namespace: 'default' }];
     const makeBinding = (kind: string, role: string) => ({
       metadata: { name: 'wardle' },
@@ -270,20 +270,20 @@ t.test('an extension apiserver', async (t) => {
       roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind, name: role },
     });
     t.equal((await call('GET', authConfigPath, { user })).code, 403);
-    await post(server, `${rbac}/clusterrolebindings`, makeBinding('ClusterRole', 'system:auth-delegator'));
-    const reader = makeBinding('Role', 'extension-apiserver-authentication-reader');
-    await post(server, `${rbac}/namespaces/kube-system/rolebindings`, reader);
+    await createObject(server, `${rbacPath}/clusterrolebindings`, makeBinding('ClusterRole', 'system:auth-delegator'));
+    const readerBinding = makeBinding('Role', 'extension-apiserver-authentication-reader');
+    await createObject(server, `${rbacPath}/namespaces/kube-system/rolebindings`, readerBinding);
     await eventually(
       'access is granted',
       async () => (await call('GET', authConfigPath, { user })).code === 200,
     );
-    await post(server, '/api/v1/namespaces/default/serviceaccounts', { metadata: { name: 'caller' } });
+    await createObject(server, '/api/v1/namespaces/default/serviceaccounts', { metadata: { name: 'caller' } });
     const token = await call('POST', '/api/v1/namespaces/default/serviceaccounts/caller/token', { body: {} });
-    const review = await call('POST', '/apis/authentication.k8s.io/v1/tokenreviews', {
+    const tokenReview = await call('POST', '/apis/authentication.k8s.io/v1/tokenreviews', {
       user,
       body: { spec: { token: token.at('status.token') } },
     });
-    t.equal(review.at('status.user.username'), 'system:serviceaccount:default:caller');
+    t.equal(tokenReview.at('status.user.username'), 'system:serviceaccount:default:caller');
     const resourceAttributes = { verb: 'get', group: 'wardle.example.com', resource: 'flunders' };
     const accessReview = await call('POST', '/apis/authorization.k8s.io/v1/subjectaccessreviews', {
       user,
@@ -294,7 +294,7 @@ t.test('an extension apiserver', async (t) => {
 });
 
 t.test('built-in and custom API groups have local APIServices', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const { call } = server;
   await eventually(
@@ -307,7 +307,7 @@ t.test('built-in and custom API groups have local APIServices', async (t) => {
 
   const plural = 'lamps';
   const schema = { openAPIV3Schema: { type: 'object' } };
-  await post(server, '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
+  await createObject(server, '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
     metadata: { name: `${plural}.example.com` },
     spec: {
       group: 'example.com',
@@ -326,7 +326,7 @@ t.test('built-in and custom API groups have local APIServices', async (t) => {
   const metricsMetadata = { name: 'v1beta1.metrics.k8s.io' };
   const nodeMetricsPath = '/apis/metrics.k8s.io/v1beta1/nodes';
   t.equal((await call('GET', nodeMetricsPath)).at('kind'), 'NodeMetricsList');
-  await post(server, apiServicesPath, {
+  await createObject(server, apiServicesPath, {
     metadata: metricsMetadata,
     spec: {
       group: 'metrics.k8s.io',

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { eventually, readyServer } from '../harness.js';
+import { eventually, startReadyServer } from '../harness.js';
 import { cronTabsPath, makeCrd, makeCronTab, cronTabNames, stringSchema } from './cron-tabs.js';
 
 const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
@@ -7,7 +7,7 @@ const applyHeaders = { 'content-type': 'application/apply-patch+yaml' };
 const stringListSchema = { type: 'array', maxItems: 9, items: stringSchema };
 
 t.test('changing a CRD that has stored objects', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const { call } = server;
   const patch = (name: string, body: object) =>

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { createInProcessTransport } from '../../src/index.js';
 import { startWebhook } from '../admission/webhook-server.js';
-import { type ApiResult, admin, eventually, pick, readyServer, type TestServer } from '../harness.js';
+import { type ApiResult, admin, eventually, pick, startReadyServer, type TestServer } from '../harness.js';
 
 /**
  * Tests conversion webhooks with a CRD whose version v1beta1 has `hostPort: "a:1"` and whose version v1 has
@@ -64,10 +64,10 @@ async function startWithWebhook(test: { teardown(work: () => Promise<void>): voi
       body: { ...typeMeta, response: { uid: request.uid, ...webhookBehavior.respond(request) } },
     };
   });
-  const server = await readyServer();
+  const server = await startReadyServer();
   test.teardown(async () => {
     await server.stop();
-    await hook.remove();
+    await hook.dispose();
   });
   const clientConfig = { url: `${hook.url}/convert`, caBundle: hook.caBundle };
   const names = { plural: 'crontabs', kind: 'CronTab' };
@@ -141,8 +141,8 @@ t.test('objects are converted for writes, reads and lists', async (t) => {
     'one review for all objects',
   );
 
-  const patched = await call('PATCH', `${v1beta1Path}/b`, { body: { spec: { hostPort: 'z:2' } }, headers: mergePatchHeaders });
-  t.strictSame(patched.at('spec'), { hostPort: 'z:2' }, codeAndMessage(patched));
+  const patchResponse = await call('PATCH', `${v1beta1Path}/b`, { body: { spec: { hostPort: 'z:2' } }, headers: mergePatchHeaders });
+  t.strictSame(patchResponse.at('spec'), { hostPort: 'z:2' }, codeAndMessage(patchResponse));
   t.strictSame((await call('GET', `${v1}/b`)).at('spec'), { host: 'z', port: '2' });
   const page = await call('GET', v1beta1Path, { query: { limit: '1', resourceVersion: '' } });
   t.equal(page.at('items.0.spec.hostPort'), 'x:1');
@@ -313,12 +313,12 @@ t.test('a conversion webhook cannot change metadata except labels and annotation
     editConvertedObjects(edit);
     t.equal(codeAndMessage(await getAsBeta()), `${errorPrefix} ${message}`);
   }
-  const responses: [object, string][] = [
+  const failureCases: [object, string][] = [
     [{ result: { status: 'Success' }, convertedObjects: [] }, 'returned 0 objects, expected 1'],
     [{ result: { status: 'Failure', message: 'no such port' } }, 'failed: no such port'],
     [{ result: {} }, "failed: response.result.status was '', not 'Success'"],
   ];
-  for (const [response, message] of responses) {
+  for (const [response, message] of failureCases) {
     webhookBehavior.respond = () => response;
     t.equal(codeAndMessage(await getAsBeta()), `${errorPrefix} ${message}`);
   }

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { createInProcessTransport } from '../../src/index.js';
-import { type ApiResult, admin, eventually, pick, readyServer, type TestServer } from '../harness.js';
+import { type ApiResult, admin, eventually, pick, startReadyServer, type TestServer } from '../harness.js';
 import { cronTabsPath, makeCrd, makeCronTab, cronTabNames, schema, stringSchema, version } from './cron-tabs.js';
 
 const crdsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
@@ -21,8 +21,8 @@ async function createCrd(server: TestServer, crd: ReturnType<typeof makeCrd>): P
 async function twoServers(test: {
   teardown(work: () => Promise<void>): void;
 }): Promise<readonly [TestServer, TestServer]> {
-  const firstServer = await readyServer();
-  const secondServer = await readyServer(firstServer.store, 'apiserver-1');
+  const firstServer = await startReadyServer();
+  const secondServer = await startReadyServer(firstServer.store, 'apiserver-1');
   test.teardown(async () => {
     await secondServer.stop();
     await firstServer.stop();
@@ -62,8 +62,8 @@ t.test('every apiserver serves the objects of a new CRD immediately', async (t) 
   t.match(lenientResponse, { code: 201, headers: { warning: undefined } });
 
   for (const server of [firstServer, secondServer]) {
-    const plain = await server.call('GET', '/apis/stable.example.com/v1');
-    t.match(plain.at('resources'), [
+    const resourceList = await server.call('GET', '/apis/stable.example.com/v1');
+    t.match(resourceList.at('resources'), [
       {
         name: 'crontabs',
         singularName: 'crontab',
@@ -149,8 +149,8 @@ t.test('custom resources support /status, /scale and metadata.generation', async
     '422 crontabs.stable.example.com "x" is invalid: metadata.resourceVersion: Invalid value: 0: must be specified for an update',
   );
   const metadata = { name: 'x', resourceVersion: createResponse.at('metadata.resourceVersion') };
-  const put = await server.call('PUT', `${path}/status`, { body: { ...withoutResourceVersion, metadata } });
-  t.match(put.json, { status, spec: { cronSpec: '* * * * *' }, metadata: { generation: 1 } });
+  const statusUpdate = await server.call('PUT', `${path}/status`, { body: { ...withoutResourceVersion, metadata } });
+  t.match(statusUpdate.json, { status, spec: { cronSpec: '* * * * *' }, metadata: { generation: 1 } });
   t.match((await server.call('GET', `${path}/scale`)).json, {
     kind: 'Scale',
     apiVersion: 'autoscaling/v1',
@@ -199,10 +199,10 @@ t.test('patches, server-side apply and lists', async (t) => {
     'omitted items are removed',
   );
   t.notMatch(secondApply.text, '"f:replicas"', 'a default has no owner');
-  const routed = await applyAs('three', { routes: [{ port: 1 }, { port: 2 }] });
+  const routesApply = await applyAs('three', { routes: [{ port: 1 }, { port: 2 }] });
   t.equal(
     (await applyAs('three', { routes: [{ port: 1 }, { port: 2 }] })).text,
-    routed.text,
+    routesApply.text,
     'reapplying items with defaulted keys changes nothing',
   );
   t.strictSame((await applyAs('three', { routes: [{ port: 2 }] })).at('spec.routes'), [
@@ -216,16 +216,16 @@ t.test('patches, server-side apply and lists', async (t) => {
     .json;
   t.match(selected, { kind: 'CronTabList', items: [{ metadata: { name: 'y' } }] });
   t.equal((await server.call('GET', cronTabsPath, { query: { fieldSelector: 'spec.image=x' } })).code, 400);
-  const printed = await server.call('GET', cronTabsPath, { headers: table });
-  t.match(printed.at('columnDefinitions'), [
+  const tableResponse = await server.call('GET', cronTabsPath, { headers: table });
+  t.match(tableResponse.at('columnDefinitions'), [
     { name: 'Name', format: 'name' },
     { name: 'Spec', description: 'when' },
     { name: 'Replicas', type: 'integer', priority: 1 },
     { name: 'First' },
     { name: 'Age', type: 'date' },
   ]);
-  t.match(printed.at('rows.0.cells'), ['x', '* * * * *', 1, '1', /s$/]);
-  t.match(printed.at('rows.1.cells'), ['y', '1 * * * *', 1, null, /s$/]);
+  t.match(tableResponse.at('rows.0.cells'), ['x', '* * * * *', 1, '1', /s$/]);
+  t.match(tableResponse.at('rows.1.cells'), ['y', '1 * * * *', 1, null, /s$/]);
 });
 
 t.test('the metadata of an embedded object may only have fields of ObjectMeta', async (t) => {
@@ -425,7 +425,7 @@ t.test('a CRD whose rules do not compile is refused', async (t) => {
 });
 
 t.test('a CRD that is deleted while its status is being written disappears', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const crd = makeCrd({ plural: 'crontabs', kind: 'CronTab' });
   const path = `${crdsPath}/${crd.metadata.name}`;

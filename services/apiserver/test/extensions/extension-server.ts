@@ -16,7 +16,7 @@ export interface ReceivedRequest {
   readonly headers: IncomingMessage['headersDistinct'];
   readonly body: string;
   /** Common name of a client certificate that the trusted front proxy's CA has issued. */
-  readonly proxy: string | undefined;
+  readonly proxyCommonName: string | undefined;
 }
 
 export interface TestExtension {
@@ -33,12 +33,12 @@ export interface TestExtension {
 
 const group = 'wardle.example.com';
 const version = 'v1alpha1';
-const root = `/apis/${group}/${version}`;
+const versionPath = `/apis/${group}/${version}`;
 const flunderResource = { name: 'flunders', singularName: 'flunder', namespaced: true, kind: 'Flunder' };
 const schemaName = 'com.example.wardle.v1alpha1.Flunder';
 
 const documentsByPath: Readonly<Record<string, object>> = {
-  [root]: {
+  [versionPath]: {
     kind: 'APIResourceList',
     apiVersion: 'v1',
     groupVersion: `${group}/${version}`,
@@ -49,14 +49,14 @@ const documentsByPath: Readonly<Record<string, object>> = {
   },
   '/openapi/v2': {
     swagger: '2.0',
-    paths: { [`${root}/flunders`]: { get: {} }, '/version/': { get: {} } },
+    paths: { [`${versionPath}/flunders`]: { get: {} }, '/version/': { get: {} } },
     definitions: { [schemaName]: { type: 'object' }, unused: { type: 'object' } },
   },
-  [`/openapi/v3${root}`]: { openapi: '3.0.0', info: {}, paths: { [`${root}/flunders`]: {} } },
+  [`/openapi/v3${versionPath}`]: { openapi: '3.0.0', info: {}, paths: { [`${versionPath}/flunders`]: {} } },
 };
 Object.assign(documentsByPath['/openapi/v2'] ?? {}, {
   paths: {
-    [`${root}/flunders`]: {
+    [`${versionPath}/flunders`]: {
       get: { responses: { 200: { description: 'OK', schema: { $ref: `#/definitions/${schemaName}` } } } },
     },
     '/version/': { get: {} },
@@ -78,15 +78,15 @@ export async function startExtension(
   const requests: ReceivedRequest[] = [];
   const state = { discoveryCode: 200, lateClosed: 0 };
   const respond = async (request: IncomingMessage, response: ServerResponse) => {
-    const pieces: Buffer[] = [];
-    for await (const piece of request) pieces.push(piece);
+    const chunks: Buffer[] = [];
+    for await (const chunk of request) chunks.push(chunk);
     const { socket, method = '', url = '', headersDistinct: headers } = request;
     const trusted = socket instanceof TLSSocket && socket.authorized;
-    const proxy = trusted ? String(socket.getPeerCertificate().subject.CN) : undefined;
-    requests.push({ method, url, headers, body: Buffer.concat(pieces).toString(), proxy });
+    const proxyCommonName = trusted ? String(socket.getPeerCertificate().subject.CN) : undefined;
+    requests.push({ method, url, headers, body: Buffer.concat(chunks).toString(), proxyCommonName });
     const [path = ''] = url.split('?');
     const document = documentsByPath[path];
-    const code = path === root ? state.discoveryCode : document === undefined ? 404 : 200;
+    const code = path === versionPath ? state.discoveryCode : document === undefined ? 404 : 200;
     if (url.includes('watch=')) return watch(response);
     if (path.endsWith('/moved')) return response.writeHead(302, { location: 'https://127.0.0.1/' }).end('x');
     if (path.endsWith('/late')) {

@@ -4,17 +4,17 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import t from 'tap';
 import { serveOpenApi } from '../../src/endpoints/openapi.js';
 import type { ApiCall } from '../../src/request/contract.js';
-import { admin, eventually, pick, readyServer } from '../harness.js';
+import { admin, eventually, pick, startReadyServer } from '../harness.js';
 
 /** Custom resources in OpenAPI v2, which kubectl uses up to version 1.28. */
 t.test('a CRD appears in the v2 document, as JSON and protobuf, until the CRD is deleted', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const { call } = server;
-  const protobuf = 'application/com.github.proto-openapi.spec.v2@v1.0+protobuf';
+  const protobufMediaType = 'application/com.github.proto-openapi.spec.v2@v1.0+protobuf';
   const getJsonDocument = async () =>
     (await call('GET', '/openapi/v2', { headers: { accept: 'application/json' } })).json;
-  const getProtobufDocument = async () => call('GET', '/openapi/v2', { headers: { accept: protobuf } });
+  const getProtobufDocument = async () => call('GET', '/openapi/v2', { headers: { accept: protobufMediaType } });
   const documentBefore = await getProtobufDocument();
   const schema = {
     type: 'object',
@@ -116,7 +116,7 @@ t.test('a CRD appears in the v2 document, as JSON and protobuf, until the CRD is
 });
 
 t.test('OpenAPI v2 lets the defaults and enums of a CRD schema have any type', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const response = await server.call('GET', '/openapi/v2', { headers: { accept: 'application/json' } });
   const definitions = propertiesOf(pick(response.json, 'definitions'));

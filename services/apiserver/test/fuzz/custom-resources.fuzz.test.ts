@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import t from 'tap';
-import { eventually, readyServer } from '../harness.js';
+import { eventually, startReadyServer } from '../harness.js';
 
 fc.configureGlobal({ seed: 1 });
 
@@ -37,7 +37,7 @@ const { value } = fc.letrec((tie) => ({
     fc.dictionary(fieldNames, tie('value'), { maxKeys: 3 }),
   ),
 }));
-const rules = fc.constantFrom(
+const celRules = fc.constantFrom(
   'self == self',
   'has(self.a)',
   'self.a > 1',
@@ -71,7 +71,7 @@ const { schema } = fc.letrec((tie) => ({
         'x-kubernetes-int-or-string': fc.boolean(),
         'x-kubernetes-list-type': fc.constantFrom('set', 'map', 'atomic', 'odd'),
         'x-kubernetes-list-map-keys': fc.array(fieldNames, { maxLength: 2 }),
-        'x-kubernetes-validations': fc.array(fc.record({ rule: rules }), { maxLength: 2 }),
+        'x-kubernetes-validations': fc.array(fc.record({ rule: celRules }), { maxLength: 2 }),
       },
       { requiredKeys: ['type'] },
     ),
@@ -120,7 +120,7 @@ function makeCrd(plural: string, properties: object) {
 }
 
 t.test('a CRD with a random schema causes no server error', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   await fc.assert(
     fc.asyncProperty(schema, async (spec) => {
@@ -135,7 +135,7 @@ t.test('a CRD with a random schema causes no server error', async (t) => {
 });
 
 t.test('custom objects with random content cause no unexpected server error', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   let crdCount = 0;
   await fc.assert(
@@ -155,20 +155,20 @@ t.test('custom objects with random content cause no unexpected server error', as
         };
         const path = `${collectionPath}/o${index}`;
         const createResponse = await server.call('POST', collectionPath, { body });
-        const patched = await server.call('PATCH', path, { body: { spec: values[0] }, headers: mergePatchHeaders });
+        const patchResponse = await server.call('PATCH', path, { body: { spec: values[0] }, headers: mergePatchHeaders });
         const applyResponse = await server.call('PATCH', path, {
           body,
           headers: applyHeaders,
           query: { fieldManager: 'fuzz', force: 'true' },
         });
-        for (const response of [createResponse, patched]) if (response.code >= 500) throw new Error(response.text);
+        for (const response of [createResponse, patchResponse]) if (response.code >= 500) throw new Error(response.text);
         // Kubernetes also returns 500 for an apply that does not fit the schema.
         if (applyResponse.code >= 500 && !applyResponse.text.includes('failed to create typed patch object'))
           throw new Error(applyResponse.text);
         const getResponse = await server.call('GET', path);
         if (getResponse.code === 404) continue;
-        const put = await server.call('PUT', path, { body: getResponse.json });
-        if (put.code !== 200) throw new Error(`${JSON.stringify(getResponse.json)} ${put.text}`);
+        const putResponse = await server.call('PUT', path, { body: getResponse.json });
+        if (putResponse.code !== 200) throw new Error(`${JSON.stringify(getResponse.json)} ${putResponse.text}`);
       }
       await server.call('DELETE', `${crdsPath}/${plural}.fuzz.example.com`);
     }),

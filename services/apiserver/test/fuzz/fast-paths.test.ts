@@ -66,17 +66,17 @@ t.test('transcoding JSON gives the same message or error as encoding the object'
 });
 
 /** Visits all fields, and returns the maps of quantities. */
-function resourceLists(type: FieldType, value: unknown): Record<string, unknown>[] {
+function findResourceLists(type: FieldType, value: unknown): Record<string, unknown>[] {
   if (type.is === 'list' && Array.isArray(value))
-    return value.flatMap((item) => resourceLists(type.of, item));
+    return value.flatMap((item) => findResourceLists(type.of, item));
   if (!isObject(value)) return [];
   if (type.is === 'object')
     return [...objectType(type.name).values()].flatMap((field) =>
-      resourceLists(field.type, value[field.name]),
+      findResourceLists(field.type, value[field.name]),
     );
   if (type.is !== 'map') return [];
   if (type.of.is === 'scalar') return type.of.scalar === 'quantity' ? [value] : [];
-  return Object.values(value).flatMap((item) => resourceLists(type.of, item));
+  return Object.values(value).flatMap((item) => findResourceLists(type.of, item));
 }
 
 t.test('quantities are rounded up to 1m in every ResourceList of an object', async (t) => {
@@ -84,7 +84,7 @@ t.test('quantities are rounded up to 1m in every ResourceList of an object', asy
     .filter(({ kind }) => ['', 'apps', 'batch'].includes(kind.group))
     .flatMap(({ kind, value }) => {
       const copy = structuredClone(value);
-      const lists = resourceLists({ is: 'object', name: kind.schema }, copy);
+      const lists = findResourceLists({ is: 'object', name: kind.schema }, copy);
       for (const list of lists) list.cpu = '100u';
       roundResources(kind, copy);
       return lists.map(({ cpu }) => cpu);

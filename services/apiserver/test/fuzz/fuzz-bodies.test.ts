@@ -71,12 +71,12 @@ function applyMutations(
   let buffer = Buffer.from(bytes);
   for (const { what: operation, at, length, by: insertedBytes, bit } of mutations) {
     const offset = buffer.length === 0 ? 0 : at % buffer.length;
-    const piece = buffer.subarray(offset, offset + length);
+    const selectedBytes = buffer.subarray(offset, offset + length);
     if (operation === 'flip' && buffer.length > 0) buffer.writeUInt8((buffer[offset] ?? 0) ^ (1 << bit), offset);
     if (operation === 'zero') buffer.fill(0, offset, Math.min(offset + length, buffer.length));
     if (operation === 'end') buffer = Buffer.from(buffer.subarray(0, offset));
     if (operation === 'cut') buffer = Buffer.concat([buffer.subarray(0, offset), buffer.subarray(offset + length)]);
-    if (operation === 'double') buffer = Buffer.concat([buffer.subarray(0, offset), piece, buffer.subarray(offset)]);
+    if (operation === 'double') buffer = Buffer.concat([buffer.subarray(0, offset), selectedBytes, buffer.subarray(offset)]);
     if (operation === 'insert') buffer = Buffer.concat([buffer.subarray(0, offset), insertedBytes, buffer.subarray(offset)]);
   }
   return new Uint8Array(buffer);

@@ -77,9 +77,9 @@ for (const kind of kinds.filter((candidate) => candidate.kind !== 'Namespace')) 
     const sample = sampleOf(kind);
     const samplePath = `${path}/${sample.metadata.name}`;
     const property = fc.asyncProperty(fc.gen(), async (draw) => {
-      const random = randomObject(draw, kind.schema, 0);
-      const name = draw(fc.constantFrom, ...Object.keys(random), '');
-      const body = { ...sample, ...(name === '' ? {} : { [name]: random[name] }) };
+      const randomFields = randomObject(draw, kind.schema, 0);
+      const name = draw(fc.constantFrom, ...Object.keys(randomFields), '');
+      const body = { ...sample, ...(name === '' ? {} : { [name]: randomFields[name] }) };
       const { object: decodedObject } = tryDecode(kind, body);
       const createResponse = await send(server, { method: 'POST', path, body });
       if (createResponse.code !== 201 || decodedObject === undefined) return;
@@ -90,9 +90,9 @@ for (const kind of kinds.filter((candidate) => candidate.kind !== 'Namespace')) 
         const body = isObject(getResponse.json) ? getResponse.json : {};
         return [getResponse, await send(server, { method: 'PUT', path: samplePath, body })] as const;
       };
-      let [got, put] = await update();
+      let [got, putResponse] = await update();
       // The server writes the status of some new objects, such as CustomResourceDefinitions.
-      for (let attempt = 0; put.code === 409 && attempt < 10; attempt += 1) [got, put] = await update();
+      for (let attempt = 0; putResponse.code === 409 && attempt < 10; attempt += 1) [got, putResponse] = await update();
       const secondGet = await send(server, { method: 'GET', path: samplePath });
       await send(server, { method: 'DELETE', path: samplePath, body: { gracePeriodSeconds: 0 } });
       // Defaults replace zero values.
@@ -100,9 +100,9 @@ for (const kind of kinds.filter((candidate) => candidate.kind !== 'Namespace')) 
       const stored = Object.entries(decodedObject);
       const fields = Object.fromEntries(stored.filter(([field]) => !serverManagedFields.has(field)));
       // The stringData of a Secret replaces its data with the same keys.
-      const replaced = Object.keys(decodedObject.stringData ?? {}).map((key) => `data.${key}:`);
-      const ignoredFields = [...(fieldsSetOnCreate[kind.kind] ?? []), ...replaced];
-      for (const response of [createResponse, got, put, secondGet]) {
+      const replacedFields = Object.keys(decodedObject.stringData ?? {}).map((key) => `data.${key}:`);
+      const ignoredFields = [...(fieldsSetOnCreate[kind.kind] ?? []), ...replacedFields];
+      for (const response of [createResponse, got, putResponse, secondGet]) {
         const losses = lostFields(fields, response.json, '').filter(
           (loss) => !isDefaulted(loss) && !ignoredFields.some((field) => loss.startsWith(field)),
         );

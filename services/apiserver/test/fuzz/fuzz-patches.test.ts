@@ -4,12 +4,12 @@
 import { deepEqual, deploymentKind, groupVersionOf, isObject, podKind, serviceKind } from '@kubelab/api';
 import fc from 'fast-check';
 import t from 'tap';
-import { readyServer } from '../harness.js';
+import { startReadyServer } from '../harness.js';
 import { checkProperty, send } from './fuzz-support.js';
 import { randomObject } from './random-objects.js';
 
 const runCount = 60;
-const server = await readyServer();
+const server = await startReadyServer();
 t.teardown(() => server.stop());
 
 const labels = { app: 'x' };
@@ -91,14 +91,14 @@ const randomJson = fc.letrec((tie) => ({
     fc.dictionary(fieldNames, tie('value'), { maxKeys: 4 }),
   ),
 })).value;
-const pointer = fc
+const jsonPointer = fc
   .array(fc.oneof(fieldNames, fc.constantFrom('0', '1', '-', '-1', '00', '~0', '~1', '~')), { maxLength: 6 })
   .map((parts) => parts.map((fragment) => `/${fragment.replaceAll('/', '~1')}`).join(''));
 const operation = fc.record(
   {
     op: fc.constantFrom('add', 'remove', 'replace', 'move', 'copy', 'test', 'x'),
-    path: pointer,
-    from: pointer,
+    path: jsonPointer,
+    from: jsonPointer,
     value: randomJson,
   },
   { requiredKeys: ['op', 'path'] },

@@ -2,12 +2,12 @@
 
 import fc from 'fast-check';
 import t from 'tap';
-import { readyServer } from '../harness.js';
+import { startReadyServer } from '../harness.js';
 import { checkProperty, type FuzzRequest, send } from './fuzz-support.js';
 
 const runCount = 250;
 
-const server = await readyServer();
+const server = await startReadyServer();
 t.teardown(() => server.stop());
 for (let index = 0; index < 12; index += 1)
   await server.call('POST', '/api/v1/namespaces/default/configmaps', {

@@ -20,17 +20,17 @@ t.test('a random object is rejected, or can be written back, shown as a Table an
     if (createResponse.code !== 201) return;
     acceptedCount += 1;
     const samplePath = `${path}/fuzz`;
-    const put = await call('PUT', samplePath, { body: createResponse.json });
-    if (put.code !== 200) throw new Error(`sending the response back is refused: ${put.text}`);
-    if (put.at('metadata.resourceVersion') !== createResponse.at('metadata.resourceVersion'))
-      throw new Error(`sending the response back changes it: ${createResponse.text} became ${put.text}`);
+    const putResponse = await call('PUT', samplePath, { body: createResponse.json });
+    if (putResponse.code !== 200) throw new Error(`sending the response back is refused: ${putResponse.text}`);
+    if (putResponse.at('metadata.resourceVersion') !== createResponse.at('metadata.resourceVersion'))
+      throw new Error(`sending the response back changes it: ${createResponse.text} became ${putResponse.text}`);
     const status = await call('PATCH', `${samplePath}/status`, {
       body: { status: body.status ?? {} },
       headers: { 'content-type': 'application/merge-patch+json' },
     });
     if (status.code >= 500) throw new Error(`status: ${status.text}`);
-    const printed = await call('GET', samplePath, { headers: table });
-    if (printed.code !== 200) throw new Error(`not printed: ${printed.text}`);
+    const tableResponse = await call('GET', samplePath, { headers: table });
+    if (tableResponse.code !== 200) throw new Error(`not printed: ${tableResponse.text}`);
     const deleteResponse = await call('DELETE', samplePath, {
       body: { propagationPolicy: 'Background', gracePeriodSeconds: 0 },
     });

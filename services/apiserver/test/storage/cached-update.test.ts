@@ -1,6 +1,6 @@
 import type { RangeRequest } from '@kubelab/store';
 import t from 'tap';
-import { readyServer, type TestServer } from '../harness.js';
+import { startReadyServer, type TestServer } from '../harness.js';
 
 // Updates use the object in the watch cache, which may be older than the one in the store.
 
@@ -14,16 +14,16 @@ async function createConfigMap(server: TestServer, name: string): Promise<string
 }
 
 t.test('an update of a cached object reads nothing from the store', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   await createConfigMap(server, 'known');
   await server.call('GET', configMapsPath); // The list waits until the cache contains the object.
   const { store } = server;
   const readKeys: string[] = [];
-  const range = store.range.bind(store);
+  const originalRange = store.range.bind(store);
   store.range = (request: RangeRequest, options) => {
     readKeys.push(Buffer.from(request.key).toString());
-    return range(request, options);
+    return originalRange(request, options);
   };
   const patched = await server.call('PATCH', `${configMapsPath}/known`, { body: { data: { b: '2' } }, headers: mergePatchHeaders });
   t.strictSame(patched.at('data'), { a: '1', b: '2' });
@@ -34,9 +34,9 @@ t.test('an update of a cached object reads nothing from the store', async (t) =>
 });
 
 t.test('writes through an apiserver with a stale cache apply to the latest stored object', async (t) => {
-  const stale = await readyServer();
+  const stale = await startReadyServer();
   t.teardown(() => stale.stop());
-  const otherServer = await readyServer(stale.store, 'apiserver-1');
+  const otherServer = await startReadyServer(stale.store, 'apiserver-1');
   t.teardown(() => otherServer.stop());
   const firstVersion = await createConfigMap(stale, 'shared');
   await stale.call('GET', configMapsPath);
@@ -50,19 +50,19 @@ t.test('writes through an apiserver with a stale cache apply to the latest store
     'a no-op returns fresh data',
   );
   t.strictSame((await patchData(stale, { c: '3' })).at('data'), { a: '1', b: '2', c: '3' });
-  const put = (resourceVersion: unknown) => {
+  const putWithVersion = (resourceVersion: unknown) => {
     const metadata = { name: 'shared', resourceVersion };
     return stale.call('PUT', `${configMapsPath}/shared`, { body: { apiVersion: 'v1', kind: 'ConfigMap', metadata } });
   };
   t.equal(
-    (await put(firstVersion)).code,
+    (await putWithVersion(firstVersion)).code,
     409,
     'a PUT conflicts even if its resourceVersion matches the stale cache',
   );
-  t.equal((await put(secondVersion)).code, 409);
+  t.equal((await putWithVersion(secondVersion)).code, 409);
   const latestVersion = (await otherServer.call('GET', `${configMapsPath}/shared`)).at('metadata.resourceVersion');
   t.equal(
-    (await put(latestVersion)).code,
+    (await putWithVersion(latestVersion)).code,
     200,
     'a PUT with the latest resourceVersion succeeds, although the cache is behind',
   );
@@ -71,9 +71,9 @@ t.test('writes through an apiserver with a stale cache apply to the latest store
 });
 
 t.test('a retried apply owns only the fields that it sent', async (t) => {
-  const stale = await readyServer();
+  const stale = await startReadyServer();
   t.teardown(() => stale.stop());
-  const otherServer = await readyServer(stale.store, 'apiserver-1');
+  const otherServer = await startReadyServer(stale.store, 'apiserver-1');
   t.teardown(() => otherServer.stop());
   const spec = { ports: [{ name: 'a', port: 80 }], selector: { app: 'a' } };
   const servicesPath = '/api/v1/namespaces/default/services';

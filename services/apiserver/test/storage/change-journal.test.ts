@@ -5,7 +5,7 @@ import { createTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { createInProcessTransport } from '../../src/index.js';
-import { admin, eventually, readyServer } from '../harness.js';
+import { admin, eventually, startReadyServer } from '../harness.js';
 
 const world = createRealWorld({ host: 'apiserver-0' });
 const telemetry = createTelemetry({
@@ -15,7 +15,7 @@ const telemetry = createTelemetry({
   destination: { write: () => undefined },
   keepsJournal: true,
 });
-const server = await readyServer(undefined, undefined, undefined, { telemetry });
+const server = await startReadyServer(undefined, undefined, undefined, { telemetry });
 t.teardown(() => server.stop());
 const { call } = server;
 const namespacePath = '/api/v1/namespaces/default';

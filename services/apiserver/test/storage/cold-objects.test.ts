@@ -5,7 +5,7 @@ import t from 'tap';
 import { createInProcessTransport } from '../../src/index.js';
 import { packColdObjects } from '../../src/storage/cold-objects.js';
 import { StoredObject } from '../../src/storage/stored-object.js';
-import { type ApiResult, admin, eventually, readyServer } from '../harness.js';
+import { type ApiResult, admin, eventually, startReadyServer } from '../harness.js';
 
 const namespacePath = '/api/v1/namespaces/default';
 
@@ -16,8 +16,8 @@ function asListItem({ text }: ApiResult): unknown {
 }
 
 t.test('earlier versions and Events are packed, and clients read them as before', async (t) => {
-  const packs = t.capture(StoredObject, 'pack', StoredObject.pack);
-  const { call, world, apiserver, stop } = await readyServer();
+  const packSpy = t.capture(StoredObject, 'pack', StoredObject.pack);
+  const { call, world, apiserver, stop } = await startReadyServer();
   t.teardown(stop);
   const annotations = { text: 'ü'.repeat(20_000) };
   const metadata = { name: 'a', labels: { app: 'a' }, annotations };
@@ -28,7 +28,7 @@ t.test('earlier versions and Events are packed, and clients read them as before'
   const involvedObject = { kind: 'Pod', namespace: 'default', name: 'a' };
   const event = await call('POST', `${namespacePath}/events`, { body: { metadata, involvedObject } });
   const isPacked = (resource: string) =>
-    packs.calls.some(({ args: [objects] }) => objects.some(({ key }) => key.includes(resource)));
+    packSpy.calls.some(({ args: [objects] }) => objects.some(({ key }) => key.includes(resource)));
   await eventually('both are packed', async () => isPacked('/pods/') && isPacked('/events/'));
 
   const fetchFirstItem = async (resource: string, query: Record<string, string>) =>

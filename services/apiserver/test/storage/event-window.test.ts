@@ -29,10 +29,10 @@ t.test('windows that fit into the common budget keep their events', async (t) =>
 });
 
 t.test('many busy kinds share the budget, and a quiet kind keeps its events', async (t) => {
-  const quiet = windowOf(1);
+  const quietWindow = windowOf(1);
   const busyWindows = Array.from({ length: 8 }, () => windowOf(12));
-  EventWindow.fitIntoBudget([quiet, ...busyWindows]);
-  t.equal(quiet.events.length, 1);
+  EventWindow.fitIntoBudget([quietWindow, ...busyWindows]);
+  t.equal(quietWindow.events.length, 1);
   t.equal(busyWindows.flatMap(({ events }) => events).length, 31);
   for (const { startRevision, events } of busyWindows) t.equal(events[0]?.revision, startRevision + 1);
 });

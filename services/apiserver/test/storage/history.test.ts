@@ -4,7 +4,7 @@ import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { createInProcessTransport } from '../../src/index.js';
 import { Compactor, readCompactionInterval } from '../../src/objects/compactor.js';
-import { admin, eventually, readyServer } from '../harness.js';
+import { admin, eventually, startReadyServer } from '../harness.js';
 import { openMemoryStore } from '../test-store.js';
 
 const configMapsPath = '/api/v1/namespaces/default/configmaps';
@@ -12,7 +12,7 @@ const secrets = '/api/v1/namespaces/default/secrets';
 const mebibyte = 2 ** 20;
 
 t.test('compaction frees the cached events of large objects, but not of rarely written kinds', async (t) => {
-  const server = await readyServer(undefined, undefined, undefined, { compactionIntervalMs: 200 });
+  const server = await startReadyServer(undefined, undefined, undefined, { compactionIntervalMs: 200 });
   t.teardown(() => server.stop());
   const { call, world, apiserver } = server;
   await call('GET', secrets); // Loads the cache, so that it keeps all events of this test.

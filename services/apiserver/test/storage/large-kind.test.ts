@@ -8,36 +8,36 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import t from 'tap';
 import { commonNameAttribute, organizationAttribute, createCsr, tlv } from '../auth/certificate-requests.js';
-import { readyServer } from '../harness.js';
+import { startReadyServer } from '../harness.js';
 
 const configMapsPath = '/api/v1/namespaces/default/configmaps';
 
 t.test("the watch cache loads a kind whose objects exceed the store's response size limit", async (t) => {
-  const firstServer = await readyServer();
+  const firstServer = await startReadyServer();
   t.teardown(() => firstServer.stop());
   const configMapNames = ['a', 'b', 'c', 'd', 'e'];
   for (const name of configMapNames) await firstServer.call('POST', configMapsPath, { body: { metadata: { name } } });
   const { store } = firstServer;
-  const range = store.range.bind(store);
+  const originalRange = store.range.bind(store);
   store.range = async (request: RangeRequest, options) => {
-    const response = await range(request, options);
+    const response = await originalRange(request, options);
     if (response.kvs.length > 2 && Buffer.from(request.key).includes('configmaps'))
       throw new StoreError('answerTooLarge', 'done, but the answer is too large');
     return response;
   };
-  const secondServer = await readyServer(store, 'apiserver-1');
+  const secondServer = await startReadyServer(store, 'apiserver-1');
   t.teardown(() => secondServer.stop());
   const items = configMapNames.map((name) => ({ metadata: { name } }));
   const list = await secondServer.call('GET', configMapsPath);
   t.match(list.at('items'), items);
   const revision = Number(list.at('metadata.resourceVersion')) - 1;
   const query = { resourceVersion: String(revision), resourceVersionMatch: 'Exact' };
-  const past = await secondServer.call('GET', configMapsPath, { query });
-  t.match(past.at('items'), items.slice(0, 4), 'a list at a past revision also works');
+  const pastList = await secondServer.call('GET', configMapsPath, { query });
+  t.match(pastList.at('items'), items.slice(0, 4), 'a list at a past revision also works');
 });
 
 t.test('a wire client receives a list that exceeds the message size limit', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const { world, caPem, apiserver } = server;
   const largeValues = [...'abcdefghi'].map((letter) => letter.repeat(1_000_000));

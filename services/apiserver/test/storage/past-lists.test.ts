@@ -1,6 +1,6 @@
 import type { RangeRequest } from '@kubelab/store';
 import t from 'tap';
-import { type ApiResult, readyServer, type TestServer } from '../harness.js';
+import { type ApiResult, startReadyServer, type TestServer } from '../harness.js';
 
 // Lists at an earlier revision come from the watch cache, which undoes the events after it.
 
@@ -30,14 +30,14 @@ async function writeHistory(server: TestServer): Promise<{ revision: string; ite
 }
 
 t.test('a list at a past revision has the objects of that time, without reading the store', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const snapshots = await writeHistory(server);
   const readKeys: string[] = [];
-  const range = server.store.range.bind(server.store);
+  const originalRange = server.store.range.bind(server.store);
   server.store.range = (request: RangeRequest, options) => {
     readKeys.push(Buffer.from(request.key).toString());
-    return range(request, options);
+    return originalRange(request, options);
   };
   for (const { revision, items } of snapshots) {
     const exactQuery = { resourceVersion: revision, resourceVersionMatch: 'Exact' };
@@ -59,7 +59,7 @@ t.test('a list at a past revision has the objects of that time, without reading 
 });
 
 t.test('a revision that the store has compacted is refused', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const [{ revision } = { revision: '' }, , , { revision: laterRevision } = { revision: '' }] =
     await writeHistory(server);

@@ -3,25 +3,25 @@
 import type { Store } from '@kubelab/store';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import { eventually, pick, readyServer, startServer } from '../harness.js';
+import { eventually, pick, startReadyServer, startServer } from '../harness.js';
 import { openTestStore } from '../test-store.js';
 
 const configMapsPath = '/api/v1/namespaces/default/configmaps';
 const toBytes = (text: string) => new TextEncoder().encode(text);
-const put = (store: Store, key: string, value: string) =>
+const putRawValue = (store: Store, key: string, value: string) =>
   store.txn({ compare: [], success: [{ type: 'put', key: toBytes(key), value: toBytes(value) }], failure: [] });
 const keyOf = (name: string) => `/registry/core/configmaps/default/${name}`;
 
 t.test('a list skips corrupt stored values with a warning, and returns the valid objects', async (t) => {
   const store = await openTestStore(createRealWorld({ host: 'test' }));
-  await put(store, '/registry/core/configmaps/default/before', '{"half":');
-  await put(store, '/registry/rbac.authorization.k8s.io/clusterroles/view', 'not json');
-  await put(store, '/kubelab/apiservers/ghost', 'not json either');
-  const server = await readyServer(store);
+  await putRawValue(store, '/registry/core/configmaps/default/before', '{"half":');
+  await putRawValue(store, '/registry/rbac.authorization.k8s.io/clusterroles/view', 'not json');
+  await putRawValue(store, '/kubelab/apiservers/ghost', 'not json either');
+  const server = await startReadyServer(store);
   t.teardown(() => server.stop());
   const { call } = server;
   for (const name of ['one', 'two']) await call('POST', configMapsPath, { body: { metadata: { name } } });
-  await put(store, keyOf('two'), 'spoiled');
+  await putRawValue(store, keyOf('two'), 'spoiled');
   const warning = async () => (await call('GET', configMapsPath)).headers.warning ?? '';
   await eventually('the warning appears', async () => (await warning()).includes('default/two'));
   t.match(await warning(), `299 - "left out, since the store holds no object there: ${keyOf('before')}, `);
@@ -37,7 +37,7 @@ t.test('a list skips corrupt stored values with a warning, and returns the valid
   t.match(page.headers.warning, 'left out', 'a paged list has the warning too');
   t.equal((await call('GET', '/api/v1/namespaces')).headers.warning, undefined, 'only this kind warns');
 
-  await put(
+  await putRawValue(
     store,
     keyOf('two'),
     '{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"two","namespace":"default"}}',
@@ -48,7 +48,7 @@ t.test('a list skips corrupt stored values with a warning, and returns the valid
 
 t.test('a store that a newer version has written is not opened', async (t) => {
   const store = await openTestStore(createRealWorld({ host: 'test' }));
-  await put(store, '/kubelab/format', '{"format":3}');
+  await putRawValue(store, '/kubelab/format', '{"format":3}');
   const server = await startServer(store);
   t.teardown(() => server.stop());
   const { name, message } = (await server.apiserver.failed) ?? new Error('the apiserver did not fail');

@@ -24,7 +24,7 @@ const toBytes = (text: string) => new TextEncoder().encode(text);
 
 /** Counts requests. Tests can delay its responses to range requests. */
 class CountingStore extends FaultyStore {
-  ranges: string[] = [];
+  rangeKeys: string[] = [];
   watches = 0;
   /** Responses to range requests wait for this promise. */
   rangeGate: Promise<void> = Promise.resolve();
@@ -46,7 +46,7 @@ class CountingStore extends FaultyStore {
   override async range(request: RangeRequest): Promise<RangeResponse> {
     const response = await super.range(request);
     if (request.rangeEnd === undefined) return response;
-    this.ranges.push(new TextDecoder().decode(request.key));
+    this.rangeKeys.push(new TextDecoder().decode(request.key));
     await this.rangeGate;
     return response;
   }
@@ -102,12 +102,12 @@ t.test('unused kinds are preloaded, so that a first watch can start at an earlie
 t.test('all kinds share one watch of the store, and are loaded when they are first used', async (t) => {
   const { storage, store } = await startStorage(t);
   t.equal(store.watches, 1);
-  t.notOk(store.ranges.some((key) => key.includes('configmaps')));
+  t.notOk(store.rangeKeys.some((key) => key.includes('configmaps')));
   await store.put('ConfigMap', 'a');
   const cache = await storage.consistentCache(configMapKind);
   t.equal(cache.all().length, 1);
   await storage.consistentCache(configMapKind);
-  t.equal(store.ranges.filter((key) => key.includes('configmaps')).length, 1);
+  t.equal(store.rangeKeys.filter((key) => key.includes('configmaps')).length, 1);
   t.equal(store.watches, 1);
   storage.cache(secretKind).get('/registry/core/secrets/default/x');
   await eventually('a read starts loading the cache', () => storage.cache(secretKind).loaded);
@@ -116,15 +116,15 @@ t.test('all kinds share one watch of the store, and are loaded when they are fir
 t.test('a write during the loading of a kind appears once, also for watchers', async (t) => {
   const { storage, store } = await startStorage(t);
   await store.put('ConfigMap', 'a');
-  let release = () => {};
+  let releaseRange = () => {};
   store.rangeGate = new Promise((resolve) => {
-    release = resolve;
+    releaseRange = resolve;
   });
   const loadingCache = storage.consistentCache(configMapKind);
-  await eventually('loading has started', () => store.ranges.some((key) => key.includes('configmaps')));
+  await eventually('loading has started', () => store.rangeKeys.some((key) => key.includes('configmaps')));
   await store.put('ConfigMap', 'b');
   await store.put('ConfigMap', 'a');
-  release();
+  releaseRange();
   const cache = await loadingCache;
   await cache.waitFor(await storage.currentRevision());
   t.strictSame(
@@ -146,7 +146,7 @@ t.test('a kind with many objects is read in pages of one revision', async (t) =>
   for (let index = 0; index < 1_200; index += 1) await store.put('ConfigMap', `c-${index}`);
   const cache = await storage.consistentCache(configMapKind);
   t.equal(cache.size, 1_200);
-  t.equal(store.ranges.filter((key) => key.includes('configmaps')).length, 3);
+  t.equal(store.rangeKeys.filter((key) => key.includes('configmaps')).length, 3);
 });
 
 t.test('a write outside of the watched range does not delay a list', async (t) => {

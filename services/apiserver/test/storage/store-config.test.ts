@@ -94,9 +94,9 @@ t.test('an apiserver uses an etcd with certificates of another CA', async (t) =>
     store,
   });
   await eventually('ready', () => apiserver.ready());
-  const reader = connectEtcd({ world }, { endpoints: etcd.endpoints, tls: await loadTls(world, clientFiles) });
-  const { kvs } = await reader.range({ key: Buffer.from('/registry/core/namespaces/kube-system') });
+  const etcdClient = connectEtcd({ world }, { endpoints: etcd.endpoints, tls: await loadTls(world, clientFiles) });
+  const { kvs } = await etcdClient.range({ key: Buffer.from('/registry/core/namespaces/kube-system') });
   t.match(Buffer.from(kvs[0]?.value ?? []).toString(), /"kind":"Namespace"/);
-  await reader.close();
+  await etcdClient.close();
   await apiserver.stop();
 });

@@ -154,38 +154,38 @@ function canonicalize(value: unknown): unknown {
 /** Returns all events of a watch up to the revision `through`, sorted by revision and key. */
 async function collectEvents(store: Store, request: WatchRequest, through: number): Promise<string> {
   const watch = store.watch(request);
-  const received: WatchResponse['events'][number][] = [];
+  const receivedEvents: WatchResponse['events'][number][] = [];
   const progressTimer = setInterval(() => watch.requestProgress(), 20);
   try {
     for await (const { header, events } of watch) {
-      received.push(...events);
+      receivedEvents.push(...events);
       if (header.revision >= through) break;
     }
   } finally {
     clearInterval(progressTimer);
     watch.close();
   }
-  received.sort((a, b) => a.kv.modRevision - b.kv.modRevision || compareKeys(a.kv.key, b.kv.key));
-  return canonicalJson(received);
+  receivedEvents.sort((a, b) => a.kv.modRevision - b.kv.modRevision || compareKeys(a.kv.key, b.kv.key));
+  return canonicalJson(receivedEvents);
 }
 
 t.test('the solo store gives the same responses as etcd', async (t) => {
   const skip = missingPrograms('etcd');
   if (skip !== undefined) return void t.pass(t.name, { skip });
   const etcd = await startEtcd();
-  const real = connectEtcd({ world }, { endpoints: etcd.endpoints, plain: true });
+  const etcdStore = connectEtcd({ world }, { endpoints: etcd.endpoints, plain: true });
   const memoryStore = openMemoryStore(world);
   t.teardown(async () => {
-    await Promise.all([real.close(), memoryStore.close()]);
+    await Promise.all([etcdStore.close(), memoryStore.close()]);
     await etcd.stop();
   });
-  for (const store of [real, memoryStore]) await store.leaseGrant({ id: leaseId, ttl: 600 });
+  for (const store of [etcdStore, memoryStore]) await store.leaseGrant({ id: leaseId, ttl: 600 });
   for (const seed of seeds) {
     const initialRevision = (await memoryStore.status()).header.revision;
     const prefix = `/${seed}/`;
     const generator = new RequestGenerator(createSimulation({ seed }).random, prefix);
     const runOnBoth = (operation: (store: Store) => Promise<unknown>) =>
-      Promise.all([formatResult(operation(memoryStore)), formatResult(operation(real))]);
+      Promise.all([formatResult(operation(memoryStore)), formatResult(operation(etcdStore))]);
     for (let step = 0; step < stepsPerSeed; step += 1) {
       generator.revision = (await memoryStore.status()).header.revision;
       const request = generator.yes(4) ? generator.rangeRequest() : generator.txn();
@@ -200,7 +200,7 @@ t.test('the solo store gives the same responses as etcd', async (t) => {
       // Old versions of etcd report no progress to watches with filters, so the last event must
       // be one that passes the filter.
       const key = toBytes(`${prefix}z`);
-      for (const store of [real, memoryStore]) {
+      for (const store of [etcdStore, memoryStore]) {
         await store.txn({ compare: [], success: [{ type: 'put', key, value: key }], failure: [] });
         if (filters[0] !== 'noPut') continue;
         await store.txn({ compare: [], success: [{ type: 'deleteRange', key }], failure: [] });
@@ -218,7 +218,7 @@ t.test('the solo store gives the same responses as etcd', async (t) => {
     }
     const listLeaseKeys = async (store: Store) =>
       (await store.leaseTimeToLive(leaseId, { keys: true })).keys.map(String).sort();
-    t.strictSame(await listLeaseKeys(memoryStore), await listLeaseKeys(real), `seed ${seed}: keys of the lease`);
+    t.strictSame(await listLeaseKeys(memoryStore), await listLeaseKeys(etcdStore), `seed ${seed}: keys of the lease`);
   }
   const revokeAndList = async (store: Store) => {
     await store.leaseRevoke(leaseId);
@@ -226,7 +226,7 @@ t.test('the solo store gives the same responses as etcd', async (t) => {
   };
   t.equal(
     await formatResult(revokeAndList(memoryStore)),
-    await formatResult(revokeAndList(real)),
+    await formatResult(revokeAndList(etcdStore)),
     'the state after a revocation',
   );
 });

@@ -2,7 +2,7 @@
 // kube-apiserver.
 
 import t from 'tap';
-import { readyServer } from '../harness.js';
+import { startReadyServer } from '../harness.js';
 
 const v1 = '/api/v1/namespaces/default';
 const deploymentsPath = '/apis/apps/v1/namespaces/default/deployments';
@@ -11,7 +11,7 @@ const container = { name: 'c', image: 'i:1' };
 const labels = { a: 'b' };
 
 t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const create = async (path: string, body: object) => {
     const response = await server.call('POST', path, { body });
@@ -140,7 +140,7 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
 });
 
 t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const post = (path: string, body: object, query = {}) => server.call('POST', path, { body, query });
   const patch = (path: string, body: object) => server.call('PATCH', path, { body, headers: mergePatchHeaders });
@@ -179,8 +179,8 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     const body = { ...makeDeployment('reset'), status: { replicas: 0 } };
     t.notMatch((await apply(path, 'helm', body)).text, 'f:status');
     const status = { replicas: 3 };
-    const reported = { ...makeDeployment('reset', { image: 'i:2' }), status };
-    t.equal((await apply(`${path}/status`, 'operator', reported)).code, 200);
+    const statusUpdate = { ...makeDeployment('reset', { image: 'i:2' }), status };
+    t.equal((await apply(`${path}/status`, 'operator', statusUpdate)).code, 200);
     t.match(await apply(path, 'helm', body), { code: 200, json: { status } });
   });
 
@@ -334,9 +334,9 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
 });
 
 t.test('an apply or update that creates an object needs the create permission', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
-  const rbac = '/apis/rbac.authorization.k8s.io/v1/namespaces/default';
+  const rbacPath = '/apis/rbac.authorization.k8s.io/v1/namespaces/default';
   const metadata = { name: 'a' };
   const rules = [{ apiGroups: [''], resources: ['*'], verbs: ['update', 'patch'] }];
   const binding = {
@@ -344,10 +344,10 @@ t.test('an apply or update that creates an object needs the create permission', 
     roleRef: { kind: 'Role', name: 'a' },
     subjects: [{ kind: 'User', name: 'ada' }],
   };
-  await server.call('POST', `${rbac}/roles`, { body: { metadata, rules } });
-  await server.call('POST', `${rbac}/rolebindings`, { body: binding });
+  await server.call('POST', `${rbacPath}/roles`, { body: { metadata, rules } });
+  await server.call('POST', `${rbacPath}/rolebindings`, { body: binding });
   // This list returns only after the caches are up to date.
-  await server.call('GET', `${rbac}/rolebindings`);
+  await server.call('GET', `${rbacPath}/rolebindings`);
   const path = `${v1}/limitranges/a`;
   const request = {
     user: { name: 'ada', groups: [] },

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { jsonOfValue } from '../../src/storage/stored-json.js';
-import { readyServer } from '../harness.js';
+import { startReadyServer } from '../harness.js';
 
 const toBytes = (text: string) => new TextEncoder().encode(text);
 
@@ -31,7 +31,7 @@ t.test('the JSON of a stored value contains the resourceVersion of the object', 
 });
 
 t.test('the response to a write equals the object that a read returns', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const { call } = server;
   const configMapsPath = '/api/v1/namespaces/default/configmaps';

@@ -11,9 +11,9 @@ t.test('long tasks run one step at a time, the oldest first', async (t) => {
   const completedSteps: string[] = [];
   const work = async (name: string) => {
     const turn = queue.registerTask();
-    for (let piece = 1; piece <= 3; piece += 1) {
+    for (let step = 1; step <= 3; step += 1) {
       await turn();
-      completedSteps.push(`${name}${piece}`);
+      completedSteps.push(`${name}${step}`);
     }
   };
   const tasksDone = Promise.all([work('a'), work('b')]);

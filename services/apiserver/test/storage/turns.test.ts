@@ -7,7 +7,7 @@ import { listReply } from '../../src/endpoints/list-body.js';
 import { negotiateForm } from '../../src/endpoints/negotiate.js';
 import { collectBody } from '../../src/request/gather.js';
 import { bytesOf } from '../../src/storage/keys.js';
-import { Pace } from '../../src/storage/pace.js';
+import { TimeSlice } from '../../src/storage/pace.js';
 import { decodeAll } from '../../src/storage/stored-object.js';
 
 const podCount = 1_000;
@@ -53,14 +53,14 @@ function createCountingClock() {
 
 t.test('a long range is decoded in several event loop turns', async (t) => {
   const clock = createCountingClock();
-  const { objects } = await decodeAll(podKind, storedPods, new Pace(clock));
+  const { objects } = await decodeAll(podKind, storedPods, new TimeSlice(clock));
   t.equal(objects.length, podCount);
   t.ok(clock.turns() >= podCount / 10, `${clock.turns()} turns`);
   t.ok(clock.longestTurnMs() <= 10, `${clock.longestTurnMs()} pieces in one turn`);
 });
 
 t.test('a long list of any format is sent in pieces of limited size', async (t) => {
-  const { objects } = await decodeAll(podKind, storedPods, new Pace(createCountingClock()));
+  const { objects } = await decodeAll(podKind, storedPods, new TimeSlice(createCountingClock()));
   const mediaTypes = [
     'application/yaml',
     'application/vnd.kubernetes.protobuf',

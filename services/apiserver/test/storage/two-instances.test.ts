@@ -1,6 +1,6 @@
 import { propertiesOf } from '@kubelab/world/helpers';
 import t from 'tap';
-import { type ApiResult, pick, readyServer } from '../harness.js';
+import { type ApiResult, pick, startReadyServer } from '../harness.js';
 
 const configMapsPath = '/api/v1/namespaces/default/configmaps';
 const servicesPath = '/api/v1/namespaces/default/services';
@@ -12,9 +12,9 @@ function itemsOf(response: ApiResult): readonly unknown[] {
 }
 
 t.test('two apiservers that share a store', async (t) => {
-  const firstServer = await readyServer();
+  const firstServer = await startReadyServer();
   t.teardown(() => firstServer.stop());
-  const secondServer = await readyServer(firstServer.store, 'apiserver-1');
+  const secondServer = await startReadyServer(firstServer.store, 'apiserver-1');
   t.teardown(() => secondServer.stop());
   const servers = [firstServer, secondServer];
   const otherServerFor = (index: number) => servers[(index + 1) % 2] ?? firstServer;
@@ -29,7 +29,7 @@ t.test('two apiservers that share a store', async (t) => {
           body: { metadata: { name, labels: { at: `${index}` } } },
         });
         t.equal(createResponse.code, 201);
-        const [getResponse, fullList, selected, paged] = await Promise.all([
+        const [getResponse, fullList, selected, firstPage] = await Promise.all([
           otherServerFor(index).call('GET', `${configMapsPath}/${name}`),
           otherServerFor(index).call('GET', configMapsPath),
           otherServerFor(index).call('GET', configMapsPath, { query: { labelSelector: `at=${index}` } }),
@@ -38,7 +38,7 @@ t.test('two apiservers that share a store', async (t) => {
         t.equal(getResponse.code, 200);
         t.ok(itemsOf(fullList).some((item) => pick(item, 'metadata.name') === name));
         t.equal(itemsOf(selected).length, 1);
-        t.ok(Number(paged.at('metadata.resourceVersion')) >= Number(createResponse.at('metadata.resourceVersion')));
+        t.ok(Number(firstPage.at('metadata.resourceVersion')) >= Number(createResponse.at('metadata.resourceVersion')));
         await serverFor(index).call('DELETE', `${configMapsPath}/${name}`);
         t.equal((await otherServerFor(index).call('GET', `${configMapsPath}/${name}`)).code, 404);
         t.notOk(
@@ -86,14 +86,14 @@ t.test('two apiservers that share a store', async (t) => {
       (port) => !allocatedPorts.has(port),
     );
     const fixedPortSpec = { ...spec, ports: [{ port: 80, nodePort }] };
-    const raced = await Promise.all(
+    const raceResponses = await Promise.all(
       Array.from({ length: 10 }, (_, index) =>
         serverFor(index).call('POST', servicesPath, { body: { metadata: { name: `r${index}` }, spec: fixedPortSpec } }),
       ),
     );
-    t.equal(raced.filter(({ code }) => code === 201).length, 1);
-    t.ok(raced.every(({ code }) => code === 201 || code === 422));
-    t.match(raced.find(({ code }) => code === 422)?.at('message'), /provided port is already allocated/);
+    t.equal(raceResponses.filter(({ code }) => code === 201).length, 1);
+    t.ok(raceResponses.every(({ code }) => code === 201 || code === 422));
+    t.match(raceResponses.find(({ code }) => code === 422)?.at('message'), /provided port is already allocated/);
   });
 
   t.test('a write that loses a race is retried only if its client still waits', async (t) => {

@@ -11,9 +11,9 @@ import { createLinks } from '@kubelab/wire';
 import { listeningPort } from '@kubelab/world/helpers';
 import t, { type Test } from 'tap';
 import { httpsLink } from '../../src/kubelets/https-link.js';
-import { readyServer } from '../harness.js';
+import { startReadyServer } from '../harness.js';
 
-const server = await readyServer();
+const server = await startReadyServer();
 t.teardown(() => server.stop());
 const validity = { nowMs: Date.now(), days: 1, serialNumber: new Uint8Array(16) };
 const subject = { commonName: 'real@1', organizations: [], hosts: ['real'] };
@@ -29,9 +29,9 @@ async function registerNode(
   t: Test,
   name: string,
   listener: RequestListener,
-  pair = foreignCertificate,
+  certificate = foreignCertificate,
 ): Promise<number> {
-  const tls = { cert: pair.certPem, key: pair.keyPem, ca: server.caPem, requestCert: true };
+  const tls = { cert: certificate.certPem, key: certificate.keyPem, ca: server.caPem, requestCert: true };
   const kubelet = createServer(tls, listener).listen(0, '127.0.0.1');
   await once(kubelet, 'listening');
   t.teardown(async () => {
@@ -57,8 +57,8 @@ t.test('proxied requests and metrics are fetched with the certificate of the api
     const summary = { node: { nodeName: 'another', cpu, memory: { workingSetBytes: 2_048 } } };
     response.end(JSON.stringify(url.startsWith('/stats/summary') ? summary : { url, caller }));
   });
-  const page = await server.call('GET', '/api/v1/nodes/real/proxy/configz', { query: { a: 'b' } });
-  t.strictSame(JSON.parse(page.text), { url: '/configz?a=b', caller: 'apiserver-0' });
+  const proxyResponse = await server.call('GET', '/api/v1/nodes/real/proxy/configz', { query: { a: 'b' } });
+  t.strictSame(JSON.parse(proxyResponse.text), { url: '/configz?a=b', caller: 'apiserver-0' });
   const usage = await server.call('GET', '/apis/metrics.k8s.io/v1beta1/nodes/real');
   t.match(usage.json, { timestamp: cpu.time, usage: { cpu: '5n', memory: '2Ki' } });
 });
@@ -81,8 +81,8 @@ t.test("no request is sent if the node's address presents another component's ce
   let requestCount = 0;
   const countRequest: RequestListener = (_request, response) => void response.end(String(++requestCount));
   await registerNode(t, 'mistaken', countRequest, server.identities.reader);
-  const page = await server.call('GET', '/api/v1/nodes/mistaken/proxy/pods');
-  t.match(page.json, { code: 503, message: /belongs to another component/ });
+  const proxyResponse = await server.call('GET', '/api/v1/nodes/mistaken/proxy/pods');
+  t.match(proxyResponse.json, { code: 503, message: /belongs to another component/ });
   t.equal(requestCount, 0);
 });
 
@@ -98,7 +98,7 @@ t.test('a kubelet that does not respond causes an error', async (t) => {
   };
   const kubeletLink = httpsLink({ context, tls, nodeName: 'frozen', address });
   await t.rejects(kubeletLink.usage(50), { code: 'unavailable', message: /no answer within 0.05 s/ });
-  const stream = kubeletLink.port({ namespace: 'default', pod: 'frozen', uid: '1' }, 80);
+  const stream = kubeletLink.forwardPort({ namespace: 'default', pod: 'frozen', uid: '1' }, 80);
   kubeletLink.close();
   await t.rejects(stream[Symbol.asyncIterator]().next(), { code: 'unavailable' });
 });

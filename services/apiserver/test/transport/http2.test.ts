@@ -11,7 +11,7 @@ import t from 'tap';
 import { BodyMemory } from '../../src/request/body-memory.js';
 import { readBody } from '../../src/transport/exchange.adapter.js';
 import { OpenStreams } from '../../src/transport/open-streams.js';
-import { readyServer } from '../harness.js';
+import { startReadyServer } from '../harness.js';
 
 /**
  * Tests the HTTP/2 server as Go clients use it: all requests and watches of a client share one connection.
@@ -43,15 +43,15 @@ async function fetchFrameTypes(socket: Socket, path: string, etag: string): Prom
   socket.write(Buffer.concat([encodeFrame(4, 0, 0, Buffer.alloc(0)), encodeFrame(1, 5, 1, Buffer.concat(headers))]));
   await new Promise((resolve) => setTimeout(resolve, 500));
   socket.destroy();
-  const received = Buffer.concat(chunks);
+  const receivedBytes = Buffer.concat(chunks);
   const types: number[] = [];
-  for (let index = 0; index + 9 <= received.length; index += 9 + received.readUIntBE(index, 3))
-    if (received.readUInt32BE(index + 5) === 1) types.push(received[index + 3] ?? 0);
+  for (let index = 0; index + 9 <= receivedBytes.length; index += 9 + receivedBytes.readUIntBE(index, 3))
+    if (receivedBytes.readUInt32BE(index + 5) === 1) types.push(receivedBytes[index + 3] ?? 0);
   return types;
 }
 
 t.test('HTTP/2', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const { admin } = server.identities;
   const url = `https://127.0.0.1:${server.apiserver.secureAddress.port}`;
@@ -106,17 +106,17 @@ t.test('HTTP/2', async (t) => {
   t.test('the server accepts Expect: 100-continue, and requests with many headers', async (t) => {
     const headers = { ':method': 'POST', ':path': configMapsPath, 'content-type': 'application/json' };
     const stream = client.request({ ...headers, expect: '100-continue' });
-    const responded = once(stream, 'response');
+    const pendingResponse = once(stream, 'response');
     await once(stream, 'continue');
     stream.end(JSON.stringify({ metadata: { name: 'late' } }));
-    const [responseHeaders] = await responded;
+    const [responseHeaders] = await pendingResponse;
     t.equal(responseHeaders[':status'], 201);
     const manyHeaders = Object.fromEntries(Array.from({ length: 500 }, (_, index) => [`x-${index}`, 'a']));
     t.equal((await sendRequest(client, { ':path': '/version', ...manyHeaders })).head[':status'], 200);
   });
 
   t.test('the proxy forwards repeated headers, and reports a truncated response', async (t) => {
-    const program = createServer((request, response) => {
+    const backend = createServer((request, response) => {
       if (request.url === '/broken') {
         response.write('a part', () => response.destroy());
         return;
@@ -125,10 +125,10 @@ t.test('HTTP/2', async (t) => {
       const options = twice('x-content-type-options', 'nosniff', 'nosniff');
       response.writeHead(200, [...options, ...twice('set-cookie', 'a=1', 'b=2')]).end();
     });
-    program.listen(0, '127.0.0.1');
-    await once(program, 'listening');
-    t.teardown(() => program.close());
-    const { port } = program.address() as AddressInfo;
+    backend.listen(0, '127.0.0.1');
+    await once(backend, 'listening');
+    t.teardown(() => backend.close());
+    const { port } = backend.address() as AddressInfo;
     await server.call('POST', '/api/v1/nodes', { body: { metadata: { name: 'near' } } });
     const addresses = [{ type: 'InternalIP', address: '127.0.0.1' }];
     const status = { addresses, daemonEndpoints: { kubeletEndpoint: { Port: 10250 } } };
@@ -143,14 +143,14 @@ t.test('HTTP/2', async (t) => {
 
   t.test('authentication and impersonation', async (t) => {
     const path = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
-    const review = async (session: ClientHttp2Session, headers: OutgoingHttpHeaders) => {
+    const reviewSelf = async (session: ClientHttp2Session, headers: OutgoingHttpHeaders) => {
       const allHeaders = { ':method': 'POST', ':path': path, 'content-type': 'application/json', ...headers };
       return JSON.parse((await sendRequest(session, allHeaders, '{}')).bytes.toString());
     };
-    const selfReview = await review(client, {});
+    const selfReview = await reviewSelf(client, {});
     t.equal(selfReview.status.userInfo.username, 'kubernetes-admin');
     const groups = ['cn=admins,ou=groups', 'others'];
-    const impersonatedReview = await review(client, { 'impersonate-user': 'jane', 'impersonate-group': groups });
+    const impersonatedReview = await reviewSelf(client, { 'impersonate-user': 'jane', 'impersonate-group': groups });
     t.match(impersonatedReview.status.userInfo, { username: 'jane', groups: [...groups, 'system:authenticated'] });
     const anonymousSession = connect(url, { ca: server.caPem });
     t.teardown(() => anonymousSession.destroy());
@@ -161,7 +161,7 @@ t.test('HTTP/2', async (t) => {
 });
 
 t.test('a stopping server completes in-flight requests, and closes its watches', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   const { admin } = server.identities;
   const url = `https://127.0.0.1:${server.apiserver.secureAddress.port}`;
   const tls = { ca: server.caPem, cert: admin?.certPem, key: admin?.keyPem };

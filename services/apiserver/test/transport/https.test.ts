@@ -9,7 +9,7 @@ import { createAuthority, issueCertificate } from '@kubelab/pki';
 import t from 'tap';
 import { WebSocket } from 'ws';
 import { bodyMemoryMax } from '../../src/request/body-memory.js';
-import { eventually, pick, readyServer, type TestServer } from '../harness.js';
+import { eventually, pick, startReadyServer, type TestServer } from '../harness.js';
 
 interface KeyPair {
   readonly certPem: string;
@@ -26,16 +26,16 @@ function sendRequest(
   server: TestServer,
   path: string,
   options: {
-    pair?: KeyPair;
+    keyPair?: KeyPair;
     headers?: Record<string, string | string[]>;
     method?: string;
     body?: string | Buffer | undefined;
   } = {},
 ) {
   return new Promise<HttpsResponse>((resolve, reject) => {
-    const { pair, headers = {}, method = 'GET', body } = options;
+    const { keyPair, headers = {}, method = 'GET', body } = options;
     const { port } = server.apiserver.secureAddress;
-    const tls = pair === undefined ? {} : { cert: pair.certPem, key: pair.keyPem };
+    const tls = keyPair === undefined ? {} : { cert: keyPair.certPem, key: keyPair.keyPem };
     const sent = request({
       host: '127.0.0.1',
       port,
@@ -67,12 +67,12 @@ function sendRequest(
 }
 
 t.test('HTTPS', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
-  const { admin: pair } = server.identities;
+  const { admin: keyPair } = server.identities;
 
   t.test('the client certificate authenticates the user', async (t) => {
-    t.equal((await sendRequest(server, '/api/v1/pods', pair === undefined ? {} : { pair })).code, 200);
+    t.equal((await sendRequest(server, '/api/v1/pods', keyPair === undefined ? {} : { keyPair })).code, 200);
     t.equal((await sendRequest(server, '/version')).code, 200);
     const anonymousResponse = await sendRequest(server, '/api/v1/pods');
     t.equal(anonymousResponse.code, 403);
@@ -82,7 +82,7 @@ t.test('HTTPS', async (t) => {
   t.test(
     'headers select the impersonated user: commas do not separate groups, names are UTF-8',
     async (t) => {
-      if (pair === undefined) throw new Error('no certificate');
+      if (keyPair === undefined) throw new Error('no certificate');
       const utf8 = (name: string) => Buffer.from(name).toString('latin1');
       const path = '/api/v1/namespaces/default/pods';
       for (const [headers, code, expectedText] of [
@@ -95,7 +95,7 @@ t.test('HTTPS', async (t) => {
         const sent = Object.fromEntries(
           Object.entries(headers).map(([name, value]) => [name, [value].flat()]),
         );
-        const response = await sendRequest(server, path, { pair, headers: sent });
+        const response = await sendRequest(server, path, { keyPair, headers: sent });
         t.equal(response.code, code, JSON.stringify(headers));
         t.ok(response.text.includes(expectedText), response.text.slice(0, 300));
       }
@@ -104,27 +104,27 @@ t.test('HTTPS', async (t) => {
 
   t.test('the body is read only after the authorization, and up to a limit', async (t) => {
     const { reader } = server.identities;
-    if (pair === undefined || reader === undefined) throw new Error('no certificate');
+    if (keyPair === undefined || reader === undefined) throw new Error('no certificate');
     const podsPath = '/api/v1/namespaces/default/pods';
-    const reviews = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
+    const reviewsPath = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
     const jsonType = 'application/json';
     for (const [who, path, type, bytes, expected] of [
       [reader, podsPath, jsonType, 2 ** 20, 403],
-      [pair, podsPath, jsonType, 3 * 2 ** 20 + 1, 413],
-      [pair, podsPath, 'application/yaml', 2 * 2 ** 20, 413],
-      [reader, reviews, 'application/yaml', 300_000, 413],
+      [keyPair, podsPath, jsonType, 3 * 2 ** 20 + 1, 413],
+      [keyPair, podsPath, 'application/yaml', 2 * 2 ** 20, 413],
+      [reader, reviewsPath, 'application/yaml', 300_000, 413],
       [reader, '/healthz', jsonType, 2 ** 20, 200],
     ] as const) {
       const headers = { 'content-type': type, 'content-length': String(bytes) };
       // Without permission, the request is rejected before the client sends its body.
       const body = expected === 403 ? undefined : Buffer.alloc(bytes, 'a: b\n');
-      const response = await sendRequest(server, path, { pair: who, method: 'POST', headers, body });
+      const response = await sendRequest(server, path, { keyPair: who, method: 'POST', headers, body });
       t.equal(response.code, expected, `${path} ${type} ${bytes}`);
     }
   });
 
   t.test('large bodies share limited memory; small and refused ones do not count', async (t) => {
-    if (pair === undefined) throw new Error('no certificate');
+    if (keyPair === undefined) throw new Error('no certificate');
     const podsPath = '/api/v1/namespaces/default/pods';
     const bodyBytes = 3 * 2 ** 20;
     const incompleteBody = Buffer.alloc(bodyBytes - 1, ' ');
@@ -149,21 +149,21 @@ t.test('HTTPS', async (t) => {
         if (who === undefined) sent.on('response', () => resolve(abortUpload));
         sent.write(incompleteBody, () => resolve(abortUpload));
       });
-    const post = (bytes: number) => {
+    const postBodyOfSize = (bytes: number) => {
       const headers = { 'content-type': 'application/json' };
-      return sendRequest(server, podsPath, { pair, method: 'POST', headers, body: Buffer.alloc(bytes, ' ') });
+      return sendRequest(server, podsPath, { keyPair, method: 'POST', headers, body: Buffer.alloc(bytes, ' ') });
     };
     const uploadSlots = Array.from({ length: bodyMemoryMax / bodyBytes + 1 });
     const anonymousUploads = await Promise.all(uploadSlots.map(() => startUpload(undefined)));
-    t.equal((await post(bodyBytes)).code, 400, 'bodies of clients without permission are not kept');
-    const authorizedUploads = await Promise.all(uploadSlots.map(() => startUpload(pair)));
+    t.equal((await postBodyOfSize(bodyBytes)).code, 400, 'bodies of clients without permission are not kept');
+    const authorizedUploads = await Promise.all(uploadSlots.map(() => startUpload(keyPair)));
     await eventually('refused', async () => {
-      const response = await post(bodyBytes);
+      const response = await postBodyOfSize(bodyBytes);
       return response.code === 429 && response.headers['retry-after'] === '1';
     });
-    t.equal((await post(10_000)).code, 400, 'a small body is still read');
+    t.equal((await postBodyOfSize(10_000)).code, 400, 'a small body is still read');
     for (const abortUpload of [...anonymousUploads, ...authorizedUploads]) abortUpload();
-    await eventually('the memory is free again', async () => (await post(bodyBytes)).code === 400);
+    await eventually('the memory is free again', async () => (await postBodyOfSize(bodyBytes)).code === 400);
   });
 
   t.test('certificates of another authority and tokens do not authenticate', async (t) => {
@@ -171,7 +171,7 @@ t.test('HTTPS', async (t) => {
     const authority = await createAuthority('other', options);
     const subject = { commonName: 'kubernetes-admin', organizations: ['system:masters'], hosts: [] };
     const foreignCertificate = await issueCertificate(authority, subject, options);
-    t.equal((await sendRequest(server, '/version', { pair: foreignCertificate })).code, 401);
+    t.equal((await sendRequest(server, '/version', { keyPair: foreignCertificate })).code, 401);
     t.equal((await sendRequest(server, '/version', { headers: { authorization: 'Bearer x' } })).code, 401);
   });
 
@@ -198,60 +198,60 @@ t.test('HTTPS', async (t) => {
   });
 
   t.test('discovery returns the requested content type', async (t) => {
-    if (pair === undefined) throw new Error('no certificate');
+    if (keyPair === undefined) throw new Error('no certificate');
     for (const version of ['v2', 'v2beta1']) {
       const type = `application/json;g=apidiscovery.k8s.io;v=${version};as=APIGroupDiscoveryList`;
       const headers = { accept: `${type},application/json` };
-      const apis = await sendRequest(server, '/apis', { pair, headers });
+      const apis = await sendRequest(server, '/apis', { keyPair, headers });
       t.equal(apis.headers['content-type'], type);
       t.match(JSON.parse(apis.text), {
         kind: 'APIGroupDiscoveryList',
         apiVersion: `apidiscovery.k8s.io/${version}`,
       });
     }
-    t.match(JSON.parse((await sendRequest(server, '/apis', { pair })).text), { kind: 'APIGroupList' });
+    t.match(JSON.parse((await sendRequest(server, '/apis', { keyPair })).text), { kind: 'APIGroupList' });
     const accept = 'application/com.github.proto-openapi.spec.v2@v1.0+protobuf';
-    const openApi = await sendRequest(server, '/openapi/v2', { pair, headers: { accept } });
+    const openApi = await sendRequest(server, '/openapi/v2', { keyPair, headers: { accept } });
     t.equal(openApi.headers['content-type'], 'application/com.github.proto-openapi.spec.v2.v1.0+protobuf');
   });
 
   t.test(
     'any response can be traced; `pretty` indents JSON, and large responses are compressed',
     async (t) => {
-      if (pair === undefined) throw new Error('no certificate');
+      if (keyPair === undefined) throw new Error('no certificate');
       const trace = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01';
       const response = await sendRequest(server, '/api/v1/namespaces', {
-        pair,
+        keyPair,
         headers: { traceparent: trace },
       });
       t.match(response.headers.traceparent, /^00-0af7651916cd43dd8448eb211c80319c-/);
       t.match(response.headers['audit-id'], /./);
       const createResponse = await sendRequest(server, '/api/v1/namespaces/default/configmaps', {
-        pair,
+        keyPair,
         method: 'POST',
         body: '{"metadata":{"name":"told"}}',
         headers: { 'content-type': 'application/json' },
       });
       t.match(createResponse.headers.traceparent, /-01$/, "a client's write is traced even without a traceparent");
-      t.match((await sendRequest(server, '/version?pretty=true', { pair })).text, /^\{\n {2}"/);
+      t.match((await sendRequest(server, '/version?pretty=true', { keyPair })).text, /^\{\n {2}"/);
       const data = { big: 'x'.repeat(200_000) };
       await server.call('POST', '/api/v1/namespaces/default/configmaps', {
         body: { metadata: { name: 'big' }, data },
       });
       const path = '/api/v1/namespaces/default/configmaps/big';
-      const zipped = await sendRequest(server, path, { pair, headers: { 'accept-encoding': 'gzip' } });
+      const zipped = await sendRequest(server, path, { keyPair, headers: { 'accept-encoding': 'gzip' } });
       t.equal(zipped.headers['content-encoding'], 'gzip');
-      const plain = await sendRequest(server, path, { pair });
-      t.equal(pick(JSON.parse(plain.text), 'data.big'), data.big);
+      const plainResponse = await sendRequest(server, path, { keyPair });
+      t.equal(pick(JSON.parse(plainResponse.text), 'data.big'), data.big);
     },
   );
 
   t.test('a watch over a WebSocket sends one message for each event', async (t) => {
-    if (pair === undefined) throw new Error('no certificate');
+    if (keyPair === undefined) throw new Error('no certificate');
     const { port } = server.apiserver.secureAddress;
     const path = '/api/v1/namespaces/default/configmaps';
     const url = `wss://127.0.0.1:${port}${path}?watch=1&resourceVersion=0&timeoutSeconds=2`;
-    const ws = new WebSocket(url, { ca: server.caPem, cert: pair.certPem, key: pair.keyPem });
+    const ws = new WebSocket(url, { ca: server.caPem, cert: keyPair.certPem, key: keyPair.keyPem });
     const messages: unknown[] = [];
     ws.on('message', (data, isBinary) => messages.push(isBinary ? 'binary' : JSON.parse(String(data))));
     await new Promise((resolve) => ws.once('open', resolve));
@@ -262,18 +262,18 @@ t.test('HTTPS', async (t) => {
   });
 
   t.test('warnings may contain any characters', async (t) => {
-    if (pair === undefined) throw new Error('no certificate');
+    if (keyPair === undefined) throw new Error('no certificate');
     const body = JSON.stringify({ metadata: { name: 'warned' }, Größe: 1, 漢: 2, 'a"b': 3 });
     const headers = { 'content-type': 'application/json' };
     const path = '/api/v1/namespaces/default/configmaps?fieldValidation=Warn';
-    const createResponse = await sendRequest(server, path, { pair, method: 'POST', headers, body });
+    const createResponse = await sendRequest(server, path, { keyPair, method: 'POST', headers, body });
     t.equal(createResponse.code, 201);
     const text = Buffer.from(String(createResponse.headers.warning), 'latin1').toString();
     for (const field of ['Größe', '漢', 'a\\"b']) t.match(text, `unknown field \\"${field}\\"`);
   });
 
   t.test('an invalid request gets status 400, and the server continues', async (t) => {
-    if (pair === undefined) throw new Error('no certificate');
+    if (keyPair === undefined) throw new Error('no certificate');
     const { port } = server.apiserver.secureAddress;
     const upgrade = 'connection: upgrade\r\nupgrade: websocket\r\n';
     for (const extraHeaders of ['', upgrade]) {
@@ -281,46 +281,46 @@ t.test('HTTPS', async (t) => {
         host: '127.0.0.1',
         port,
         ca: server.caPem,
-        cert: pair.certPem,
-        key: pair.keyPem,
+        cert: keyPair.certPem,
+        key: keyPair.keyPem,
       });
       socket.write(`GET * HTTP/1.1\r\nhost: x\r\n${extraHeaders}\r\n`);
       const [firstChunk] = await once(socket, 'data');
       t.match(String(firstChunk), /^HTTP\/1.1 400 /, extraHeaders);
       socket.destroy();
     }
-    t.equal((await sendRequest(server, '//', { pair })).code, 404);
+    t.equal((await sendRequest(server, '//', { keyPair })).code, 404);
   });
 
   t.test('an unknown method is refused', async (t) => {
-    if (pair === undefined) throw new Error('no certificate');
+    if (keyPair === undefined) throw new Error('no certificate');
     for (const method of ['OPTIONS', 'TRACE']) {
-      const response = await sendRequest(server, '/api/v1/pods', { pair, method });
+      const response = await sendRequest(server, '/api/v1/pods', { keyPair, method });
       t.match([response.code, JSON.parse(response.text)], [405, { reason: 'MethodNotAllowed', code: 405 }]);
     }
-    const head = await sendRequest(server, '/api/v1/pods', { pair, method: 'HEAD' });
+    const head = await sendRequest(server, '/api/v1/pods', { keyPair, method: 'HEAD' });
     t.strictSame([head.code, head.text], [200, '']);
   });
 
   t.test('a long list is compressed as it is sent', async (t) => {
-    if (pair === undefined) throw new Error('no certificate');
+    if (keyPair === undefined) throw new Error('no certificate');
     const path = '/api/v1/namespaces/kube-system/configmaps';
     for (const name of ['z1', 'z2', 'z3'])
       await server.call('POST', path, { body: { metadata: { name }, data: { big: name.repeat(40_000) } } });
-    const zipped = await sendRequest(server, path, { pair, headers: { 'accept-encoding': 'gzip' } });
+    const zipped = await sendRequest(server, path, { keyPair, headers: { 'accept-encoding': 'gzip' } });
     t.match(zipped.headers, {
       'content-encoding': 'gzip',
       vary: 'Accept-Encoding',
       'transfer-encoding': 'chunked',
     });
-    const plain = await sendRequest(server, path, { pair });
-    t.equal(plain.headers['content-encoding'], undefined);
-    t.equal(gunzipSync(Buffer.from(zipped.text, 'latin1')).toString(), plain.text);
+    const plainResponse = await sendRequest(server, path, { keyPair });
+    t.equal(plainResponse.headers['content-encoding'], undefined);
+    t.equal(gunzipSync(Buffer.from(zipped.text, 'latin1')).toString(), plainResponse.text);
   });
 
   t.test('metrics count requests', async (t) => {
-    if (pair === undefined) throw new Error('no certificate');
-    const { text } = await sendRequest(server, '/metrics', { pair });
+    if (keyPair === undefined) throw new Error('no certificate');
+    const { text } = await sendRequest(server, '/metrics', { keyPair });
     t.match(text, /apiserver_request_total\{verb="LIST",.*resource="pods",.*code="200"\} \d+/);
   });
 });

@@ -3,12 +3,12 @@ import t from 'tap';
 import { pipeBody } from '../../src/streaming/pour.js';
 
 t.test('piping a body under backpressure does not leak event listeners', async (t) => {
-  let received = 0;
+  let receivedBytes = 0;
   let peakListenerCount = 0;
-  const reader = new Writable({
+  const slowDestination = new Writable({
     highWaterMark: 1,
     write(chunk: Uint8Array, _encoding, done) {
-      received += chunk.byteLength;
+      receivedBytes += chunk.byteLength;
       peakListenerCount = Math.max(peakListenerCount, this.listenerCount('close'));
       setImmediate(done);
     },
@@ -16,7 +16,7 @@ t.test('piping a body under backpressure does not leak event listeners', async (
   async function* body() {
     for (let part = 0; part < 50; part += 1) yield new Uint8Array(10);
   }
-  await pipeBody(body(), reader);
-  t.equal(received, 500);
+  await pipeBody(body(), slowDestination);
+  t.equal(receivedBytes, 500);
   t.ok(peakListenerCount < 5, `${peakListenerCount} listeners`);
 });

@@ -12,11 +12,11 @@ import { createLinks, noBytes, serveWire, type WireServer } from '@kubelab/wire'
 import { propertiesOf } from '@kubelab/world/helpers';
 import t, { type Test } from 'tap';
 import { WebSocket, WebSocketServer } from 'ws';
-import { eventually, readyServer, type TestServer } from '../harness.js';
+import { eventually, startReadyServer, type TestServer } from '../harness.js';
 
 const toBytes = (text: string) => new TextEncoder().encode(text);
 const podsPath = '/api/v1/namespaces/default/pods';
-const page = '<a href="/next">é</a>';
+const htmlPage = '<a href="/next">é</a>';
 
 /**
  * Starts an HTTP server that stands in for a pod. It serves HTML, redirects, cookies, uploads and an echo
@@ -30,7 +30,7 @@ async function startPodServer(): Promise<{ server: Server; port: number }> {
       const { method, url = '', headers } = incomingRequest;
       if (url.startsWith('/page')) response.setHeader('content-type', 'text/html; charset=utf-8');
       if (url.startsWith('/page.gz')) response.setHeader('content-encoding', 'gzip');
-      if (url.startsWith('/page')) return void response.end(url === '/page.gz' ? gzipSync(page) : page);
+      if (url.startsWith('/page')) return void response.end(url === '/page.gz' ? gzipSync(htmlPage) : htmlPage);
       if (url === '/moved') return void response.writeHead(302, { location: '/there' }).end();
       response.setHeader('set-cookie', ['a=1; Expires=Wed, 21 Oct 2026 07:28:00 GMT', 'b=2']);
       response.setHeader('access-control-allow-origin', '*');
@@ -68,11 +68,11 @@ function startFakeKubelet(server: TestServer): Promise<WireServer> {
         }
         stream.end();
       };
-      const responded = relayResponse();
+      const responseRelayed = relayResponse();
       for await (const { payload } of stream)
         if (!socket.write(payload)) await once(socket, 'drain', { signal: stream.signal });
       socket.end();
-      await responded;
+      await responseRelayed;
     },
     'kubelet.containerLogs': (stream) => {
       stream.send({ head: null, payload: noBytes });
@@ -131,7 +131,7 @@ async function testWebhookViaKubelet(t: Test, server: TestServer): Promise<void>
 
 t.test('proxy and log subresources', async (t) => {
   const unroutedCidrs = ['127.96.0.0/16'].flatMap((range) => parseCidr(range) ?? []);
-  const server = await readyServer(undefined, undefined, undefined, {
+  const server = await startReadyServer(undefined, undefined, undefined, {
     serviceCidr: '127.96.0.0/16',
     unroutedCidrs,
   });
@@ -202,15 +202,15 @@ t.test('proxy and log subresources', async (t) => {
     t.test(`WebSocket to ${prefix}`, async (t) => {
       const token = `base64url.bearer.authorization.k8s.io.${Buffer.from('secret').toString('base64url')}`;
       const ws = openWebSocket(`${prefix}/socket`, ['echo', token]);
-      const received: string[] = [];
-      ws.on('message', (data) => received.push(String(data)));
+      const receivedMessages: string[] = [];
+      ws.on('message', (data) => receivedMessages.push(String(data)));
       await once(ws, 'open');
       t.equal(ws.protocol, 'echo');
       const longMessage = 'x'.repeat(300_000);
       ws.send('hello');
       ws.send(longMessage);
-      while (received.length < 3) await once(ws, 'message');
-      t.strictSame(received, ['echo', 'hello', longMessage], 'the token is not forwarded');
+      while (receivedMessages.length < 3) await once(ws, 'message');
+      t.strictSame(receivedMessages, ['echo', 'hello', longMessage], 'the token is not forwarded');
       ws.close(4001);
       t.equal((await once(ws, 'close'))[0], 4001);
       const rejectedSocket = openWebSocket(`${prefix}/moved`, ['echo']);
@@ -271,13 +271,13 @@ t.test('proxy and log subresources', async (t) => {
     const text = 'first\nzweite Größe\n';
     for (const protocols of [[], ['binary.k8s.io'], ['base64.binary.k8s.io']]) {
       const ws = openWebSocket(`${podsPath}/box/log?follow=true`, protocols);
-      const received: Buffer[] = [];
-      ws.on('message', (data) => Buffer.isBuffer(data) && received.push(data));
+      const receivedMessages: Buffer[] = [];
+      ws.on('message', (data) => Buffer.isBuffer(data) && receivedMessages.push(data));
       const [code] = await once(ws, 'close');
       t.equal(code, 1000);
-      t.equal(received[0]?.length, 0, 'the first message is empty');
+      t.equal(receivedMessages[0]?.length, 0, 'the first message is empty');
       const isBase64 = protocols[0]?.startsWith('base64') === true;
-      const parts = received.map((part) => (isBase64 ? Buffer.from(part.toString(), 'base64') : part));
+      const parts = receivedMessages.map((part) => (isBase64 ? Buffer.from(part.toString(), 'base64') : part));
       t.equal(Buffer.concat(parts).toString(), text, protocols.join());
     }
   });

@@ -62,7 +62,7 @@ class FakeSpdyClient {
     throw new Error(`not received: ${JSON.stringify(this.receivedFrames)}`);
   }
 
-  received(stream: number): string {
+  receivedText(stream: number): string {
     const parts = this.receivedFrames.flatMap((frame) =>
       frame.type === 'data' && frame.stream === stream ? [frame.payload] : [],
     );
@@ -150,7 +150,7 @@ t.test('exec: each channel is a stream, and the last message a Status', async (t
   const served = relayCommandOverSpdy(world, client.transport, { type: 'command', requestedStreams, stream, close });
   await client.openStream(1, { streamtype: 'error' }, true);
   await client.openStream(3, { streamtype: 'stdin' });
-  t.equal(client.received(5), '', 'nothing is sent before every stream is open');
+  t.equal(client.receivedText(5), '', 'nothing is sent before every stream is open');
   await client.openStream(5, { streamtype: 'stdout' });
   await client.openStream(7, { streamType: 'stderr' });
   client.sendFrames(dataFrames(3, toBytes('hello')), finFrame(3), pingFrame(1));
@@ -162,9 +162,9 @@ t.test('exec: each channel is a stream, and the last message a Status', async (t
   incoming.put({ head: { channel: channels.error }, payload: toBytes('{"status":"Success"}') });
   incoming.end();
   for (const id of [1, 5, 7]) await client.waitForFin(id);
-  t.equal(client.received(5), 'early out');
-  t.equal(client.received(7), 'err');
-  t.equal(client.received(1), '{"status":"Success"}');
+  t.equal(client.receivedText(5), 'early out');
+  t.equal(client.receivedText(7), 'err');
+  t.equal(client.receivedText(1), '{"status":"Success"}');
   await served;
   t.ok(client.isClosed);
   t.ok(closeCount > 0);
@@ -180,7 +180,7 @@ t.test('a lost kubelet connection is reported on the error stream', async (t) =>
   await client.openStream(3, { streamtype: 'stdout' });
   incoming.end(new WireError('unavailable', 'the connection closed'));
   await client.waitForFin(1);
-  t.match(client.received(1), /"status":"Failure".*the connection closed/);
+  t.match(client.receivedText(1), /"status":"Failure".*the connection closed/);
   await served;
 });
 
@@ -205,7 +205,7 @@ t.test('forwarded connections are separate pairs of streams', async (t) => {
   if (workingStream === undefined || refusedStream === undefined) throw new Error('not dialled');
   refusedStream.incoming.end(new WireError('failedPrecondition', 'connection refused'));
   await client.waitForFin(7);
-  t.match(client.received(5), /error forwarding port 81: connection refused/);
+  t.match(client.receivedText(5), /error forwarding port 81: connection refused/);
   client.sendFrames(dataFrames(3, toBytes('ask')), finFrame(3));
   t.match(await workingStream.sent.next(), { value: { payload: toBytes('ask') } });
   t.equal((await workingStream.sent.next()).done, true, "the client's FIN ends the stream to the kubelet");
@@ -213,8 +213,8 @@ t.test('forwarded connections are separate pairs of streams', async (t) => {
   workingStream.incoming.put({ head: null, payload: toBytes('answer') });
   workingStream.incoming.end();
   await client.waitForFin(3);
-  t.equal(client.received(3), 'answer');
-  t.equal(client.received(1), '');
+  t.equal(client.receivedText(3), 'answer');
+  t.equal(client.receivedText(1), '');
   client.up.end();
   await served;
   t.ok(isClosed);
@@ -248,7 +248,7 @@ t.test('SpdyClient opens streams and reads each response until the server closes
     onOpen: () => {},
     onData: (stream, payload) => stream.write(toBytes(`${stream.headers.get('streamtype')}: ${text(payload)}`)),
     onEnd: (stream) => void stream.end(),
-    reset: () => {},
+    onReset: () => {},
   });
   const client = new SpdyClient(side(toClient, toServer));
   const bothFinished = Promise.all([connection.run(), client.run()]);

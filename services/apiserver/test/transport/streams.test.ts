@@ -13,9 +13,9 @@ import { createRealWorld } from '@kubelab/world';
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
 import t from 'tap';
 import { WebSocket } from 'ws';
-import { proxyReference } from '../../src/endpoints/subresources/proxy.js';
+import { parseProxyReference } from '../../src/endpoints/subresources/proxy.js';
 import { serveUpgrade } from '../../src/streaming/upgrade.adapter.js';
-import { eventually, readyServer, type TestServer } from '../harness.js';
+import { eventually, startReadyServer, type TestServer } from '../harness.js';
 
 const toBytes = (text: string) => new TextEncoder().encode(text);
 const podsPath = '/api/v1/namespaces/default/pods';
@@ -85,7 +85,7 @@ async function startFakeKubelet(server: TestServer): Promise<WireServer> {
 }
 
 async function startServerWithPod() {
-  const server = await readyServer();
+  const server = await startReadyServer();
   const served = await startFakeKubelet(server);
   const status = {
     addresses: [{ type: 'InternalIP', address: '127.0.0.1' }],
@@ -180,9 +180,9 @@ t.test('streams', async (t) => {
   t.test('exec in every WebSocket protocol', async (t) => {
     for (const protocol of ['v5.channel.k8s.io', 'v4.channel.k8s.io', 'v4.base64.channel.k8s.io']) {
       const ws = openWebSocket(server, execPath, ['unknown', protocol]);
-      const received: string[] = [];
+      const receivedData: string[] = [];
       ws.on('message', (data, binary) =>
-        received.push(
+        receivedData.push(
           `${binary ? 'binary' : 'text'} ${Buffer.isBuffer(data) ? data.toString('latin1') : 'no buffer'}`,
         ),
       );
@@ -190,20 +190,20 @@ t.test('streams', async (t) => {
       t.equal(ws.protocol, protocol);
       const isBase64 = protocol.includes('base64');
       ws.send(isBase64 ? `0${Buffer.from('hello').toString('base64')}` : Buffer.from('\0hello'));
-      await eventually('the input is echoed', () => received.length > 0);
-      t.strictSame(received, [
+      await eventually('the input is echoed', () => receivedData.length > 0);
+      t.strictSame(receivedData, [
         isBase64 ? `text 1${Buffer.from('hello').toString('base64')}` : 'binary \x01hello',
       ]);
       if (protocol.startsWith('v5')) {
         ws.send(Uint8Array.of(255, 0));
         const [code] = await once(ws, 'close');
         t.equal(code, 1000);
-        t.equal(received[1], 'binary \x03{"status":"Success"}');
+        t.equal(receivedData[1], 'binary \x03{"status":"Success"}');
       } else {
         ws.send(isBase64 ? '255' : Uint8Array.of(255, 0));
         ws.close();
         await once(ws, 'close');
-        t.equal(received.length, 1, 'before version 5 a client cannot close a channel');
+        t.equal(receivedData.length, 1, 'before version 5 a client cannot close a channel');
       }
     }
     t.match(execRequests[0], {
@@ -220,18 +220,18 @@ t.test('streams', async (t) => {
     for (const protocols of [['v5.channel.k8s.io'], ['channel.k8s.io'], ['base64.channel.k8s.io'], []]) {
       const name = protocols[0] ?? 'none';
       const ws = openWebSocket(server, execPath, protocols);
-      const received: Buffer[] = [];
+      const receivedData: Buffer[] = [];
       const isBase64 = name.startsWith('base64');
       ws.on('message', (part) => {
         if (!Buffer.isBuffer(part)) return;
-        received.push(isBase64 ? Buffer.from(part.subarray(1).toString(), 'base64') : part.subarray(1));
+        receivedData.push(isBase64 ? Buffer.from(part.subarray(1).toString(), 'base64') : part.subarray(1));
       });
       await once(ws, 'open');
       t.equal(ws.protocol, protocols[0] ?? '');
       ws.send(isBase64 ? `0${data.toString('base64')}` : Buffer.concat([Buffer.from('\0'), data]));
-      const size = () => received.reduce((sum, part) => sum + part.length, 0);
+      const size = () => receivedData.reduce((sum, part) => sum + part.length, 0);
       await eventually('all input is echoed', () => size() >= data.length);
-      t.ok(Buffer.concat(received).equals(data), name);
+      t.ok(Buffer.concat(receivedData).equals(data), name);
       ws.close();
     }
     for (const [command, text] of [
@@ -239,29 +239,29 @@ t.test('streams', async (t) => {
       ['true', ''],
     ] as const) {
       const ws = openWebSocket(server, `${podsPath}/box/exec?command=${command}&stdout=true`, ['channel.k8s.io']);
-      let received = '';
+      let receivedData = '';
       ws.on('message', (part) => {
-        received += Buffer.isBuffer(part) ? part.toString('latin1') : '';
+        receivedData += Buffer.isBuffer(part) ? part.toString('latin1') : '';
       });
       await once(ws, 'close');
-      t.equal(received, text === '' ? '' : `\x03${text}`, 'the error channel has text only on failure');
+      t.equal(receivedData, text === '' ? '' : `\x03${text}`, 'the error channel has text only on failure');
     }
   });
 
   t.test('port-forward as client libraries do it: two channels for each port', async (t) => {
     const ws = openWebSocket(server, `${podsPath}/box/portforward?ports=80&ports=9`, ['v4.channel.k8s.io']);
-    const received: string[][] = [[], [], [], []];
+    const receivedData: string[][] = [[], [], [], []];
     ws.on('message', (data) => {
-      if (Buffer.isBuffer(data)) received[data[0] ?? 0]?.push(data.subarray(1).toString('latin1'));
+      if (Buffer.isBuffer(data)) receivedData[data[0] ?? 0]?.push(data.subarray(1).toString('latin1'));
     });
     await once(ws, 'open');
     ws.send(Buffer.from('\0hello'));
-    await eventually('both ports answered', () => received[0]?.length === 2 && received[3]?.length === 2);
-    t.match(received[0]?.[1], /seen: hello/);
+    await eventually('both ports answered', () => receivedData[0]?.length === 2 && receivedData[3]?.length === 2);
+    t.match(receivedData[0]?.[1], /seen: hello/);
     // Each channel begins with its port as two little-endian bytes: 80 is "P", and 9 is a tab.
-    t.strictSame(received[1], ['P\0']);
-    t.strictSame(received[2], ['\t\0']);
-    t.strictSame(received[3], ['\t\0', 'error forwarding port 9: connection refused']);
+    t.strictSame(receivedData[1], ['P\0']);
+    t.strictSame(receivedData[2], ['\t\0']);
+    t.strictSame(receivedData[3], ['\t\0', 'error forwarding port 9: connection refused']);
     ws.close();
     t.equal(
       (await readHandshakeError(openWebSocket(server, `${podsPath}/box/portforward?ports=x`, ['v4.channel.k8s.io']))).code,
@@ -302,7 +302,7 @@ t.test('streams', async (t) => {
       { path: execPath, version: 'v4.channel.k8s.io' },
       { path: `${podsPath}/box/portforward`, version: 'portforward.k8s.io' },
     ];
-    let responseCount = 0;
+    let upgradeCount = 0;
     for (let round = 0; round < 40; round += 1) {
       const { path, version } = upgrades[round % 2] ?? { path: '', version: '' };
       const headers = `Connection: Upgrade\r\nUpgrade: SPDY/3.1\r\nX-Stream-Protocol-Version: ${version}`;
@@ -310,14 +310,14 @@ t.test('streams', async (t) => {
       socket.on('error', () => undefined);
       socket.write(`POST ${path} HTTP/1.1\r\nHost: x\r\n${headers}\r\n\r\n`);
       const [firstChunk] = await once(socket, 'data');
-      if (String(firstChunk).startsWith('HTTP/1.1 101')) responseCount += 1;
+      if (String(firstChunk).startsWith('HTTP/1.1 101')) upgradeCount += 1;
       // In half of the rounds, start with a valid frame header.
       const head = random.int(2) === 0 ? [] : [0x80, 3, 0, 1 + random.int(9), 0, 0, 0, random.int(40)];
       socket.write(Buffer.concat([Uint8Array.from(head), random.bytes(60)]));
       await timers.sleep(5);
       socket.destroy();
     }
-    t.equal(responseCount, 40);
+    t.equal(upgradeCount, 40);
     for (const garbage of ['', '\xff', '4not json', '9x', 'x']) {
       const ws = openWebSocket(server, execPath, ['v5.channel.k8s.io']);
       await once(ws, 'open');
@@ -329,22 +329,22 @@ t.test('streams', async (t) => {
   });
 
   t.test('a WebSocket needs the permission to create, like SPDY', async (t) => {
-    const rbac = '/apis/rbac.authorization.k8s.io/v1/namespaces/default';
-    const role = (verbs: string[]) => ({
+    const rbacPath = '/apis/rbac.authorization.k8s.io/v1/namespaces/default';
+    const makeExecRole = (verbs: string[]) => ({
       metadata: { name: 'streams' },
       rules: [{ apiGroups: [''], resources: ['pods/exec'], verbs }],
     });
-    await server.call('POST', `${rbac}/roles`, { body: role(['get']) });
+    await server.call('POST', `${rbacPath}/roles`, { body: makeExecRole(['get']) });
     const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'Role', name: 'streams' };
     const subjects = [{ kind: 'User', name: 'reader', apiGroup: 'rbac.authorization.k8s.io' }];
-    await server.call('POST', `${rbac}/rolebindings`, {
+    await server.call('POST', `${rbacPath}/rolebindings`, {
       body: { metadata: { name: 's' }, roleRef, subjects },
     });
     const execAsReader = () => openWebSocket(server, execPath, ['v5.channel.k8s.io'], 'reader');
     await eventually('get alone is not enough', async () =>
       /cannot create resource \\"pods\/exec\\"/.test((await readHandshakeError(execAsReader())).text),
     );
-    await server.call('PUT', `${rbac}/roles/streams`, { body: role(['get', 'create']) });
+    await server.call('PUT', `${rbacPath}/roles/streams`, { body: makeExecRole(['get', 'create']) });
     await server.world.timers.sleep(200);
     const ws = execAsReader();
     await once(ws, 'open');
@@ -365,7 +365,7 @@ t.test('streams', async (t) => {
     t.equal((await get(`${podsPath}/box/proxy`)).code, 301);
     t.match(await get('/api/v1/nodes/node-1/proxy/healthz'), { code: 200, text: 'ok' });
     t.match(await get('/api/v1/namespaces/default/services/none/proxy/'), { code: 404 });
-    t.strictSame(proxyReference('https:box:web'), { scheme: 'https', name: 'box', port: 'web' });
-    t.throws(() => proxyReference('ftp:box:1'), /invalid proxy request/);
+    t.strictSame(parseProxyReference('https:box:web'), { scheme: 'https', name: 'box', port: 'web' });
+    t.throws(() => parseProxyReference('ftp:box:1'), /invalid proxy request/);
   });
 });

@@ -11,12 +11,12 @@ import t from 'tap';
 import { WriteTraceSampler } from '../../src/request/change-traces.js';
 import { wireService } from '../../src/transport/wire.js';
 import { commonNameAttribute, organizationAttribute, createCsr, tlv } from '../auth/certificate-requests.js';
-import { pick, readyServer } from '../harness.js';
+import { pick, startReadyServer } from '../harness.js';
 
 const whoami = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
 
 t.test('wire clients authenticate by certificate or token, and group names may contain commas', async (t) => {
-  const server = await readyServer();
+  const server = await startReadyServer();
   t.teardown(() => server.stop());
   const { world, caPem, apiserver } = server;
   // One part of the subject has two attributes: `CN=ann + O=system:masters`.

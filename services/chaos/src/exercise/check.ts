@@ -8,7 +8,7 @@ import { faultReason, type Goal } from './exercise.js';
  * The timeout for each API request. It is short, because a check must finish even while the cluster is
  * unresponsive.
  */
-const requestMsMax = 3_000;
+const requestTimeoutMs = 3_000;
 
 /**
  * Checks whether the learner has repaired the cluster, by evaluating all goals of the exercise concurrently.
@@ -39,7 +39,7 @@ export async function checkGoals(
 
 export function withShortDeadline({ transport }: Client): Client {
   return new Client({
-    request: (request) => transport.request({ ...request, deadlineMs: requestMsMax }),
+    request: (request) => transport.request({ ...request, deadlineMs: requestTimeoutMs }),
     stream: (request) => transport.stream(request),
     close: () => transport.close(),
   });

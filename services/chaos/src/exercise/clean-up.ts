@@ -45,14 +45,14 @@ export async function deleteNamespaces({ world, client }: ScenarioDependencies):
   const deadlineMs = world.clock.monotonicMs() + deletionTimeoutMs;
   for (;;) {
     const { items } = await withRetry(world, () => namespaceClient.list({ labelSelector: namespaceLabel }));
-    const remaining = items.map(({ metadata }) => metadata).filter(({ name }) => isExerciseNamespace(name));
-    const [firstRemaining] = remaining;
+    const remainingNamespaces = items.map(({ metadata }) => metadata).filter(({ name }) => isExerciseNamespace(name));
+    const [firstRemaining] = remainingNamespaces;
     if (firstRemaining === undefined) return;
     if (world.clock.monotonicMs() > deadlineMs)
       throw new StepFailure(
         `the namespace ${firstRemaining.name} is not deleted yet; to see why, run 'kubelab status' and 'kubectl get namespace ${firstRemaining.name} -o yaml'`,
       );
-    for (const { name, deletionTimestamp } of remaining)
+    for (const { name, deletionTimestamp } of remainingNamespaces)
       if (deletionTimestamp === undefined)
         await withRetry(world, () => namespaceClient.delete({ name })).catch(ignoreIfDeleted);
     await world.timers.sleep(pollIntervalMs);

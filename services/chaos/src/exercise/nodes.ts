@@ -35,7 +35,7 @@ export async function restoreNode(client: Client, savedSettings: NodeSettings): 
     try {
       const node = await nodeClient.get(undefined, savedSettings.name);
       if (!deepEqual(settingsOf(node), savedSettings))
-        await nodeClient.patch({ name: savedSettings.name }, 'merge', restorePatch(savedSettings, node));
+        await nodeClient.patch({ name: savedSettings.name }, 'merge', buildRestorePatch(savedSettings, node));
       return;
     } catch (error) {
       if (isNotFound(error)) return;
@@ -44,10 +44,10 @@ export async function restoreNode(client: Client, savedSettings: NodeSettings): 
   }
 }
 
-function restorePatch({ labels, taints, unschedulable }: NodeSettings, { metadata, spec }: Node) {
-  const removed = Object.fromEntries(Object.keys(metadata.labels ?? {}).map((key) => [key, null]));
+function buildRestorePatch({ labels, taints, unschedulable }: NodeSettings, { metadata, spec }: Node) {
+  const labelRemovals = Object.fromEntries(Object.keys(metadata.labels ?? {}).map((key) => [key, null]));
   return {
-    metadata: { resourceVersion: metadata.resourceVersion, labels: { ...removed, ...labels } },
+    metadata: { resourceVersion: metadata.resourceVersion, labels: { ...labelRemovals, ...labels } },
     spec: {
       unschedulable: unschedulable || null,
       taints: [...(spec?.taints ?? []).filter(isFromController), ...taints],

@@ -6,13 +6,13 @@ import {
   fieldOf,
   requireItems,
   rejectUnknownFields,
-  requiredText,
+  requireString,
   textOf,
 } from '../scenario/fields.js';
 import { needsVerdict } from '../scenario/needs.js';
 import { parseRootMap, type ScenarioFiles, StepParser, stepsMax } from '../scenario/parse.js';
 import type { Condition, Step } from '../scenario/scenario.js';
-import { plainValue } from '../scenario/values.js';
+import { toPlainValue } from '../scenario/values.js';
 import { type Exercise, type Goal, isExerciseNamespace, type SetUpStep } from './exercise.js';
 
 const exerciseFields = [
@@ -48,10 +48,10 @@ export function parseExercise(text: string, files: ScenarioFiles = {}): Exercise
   const cleanUpNodes = root.fields.has('cleanUp') ? requireItems(root, 'cleanUp', stepsMax) : [];
   return {
     summary: {
-      title: requiredText(root, 'title'),
+      title: requireString(root, 'title'),
       topic: textOf(root, 'topic') ?? 'Other',
       level: readChoice(root, 'level', [1, 2, 3]),
-      symptom: unwrapParagraphs(requiredText(root, 'symptom')),
+      symptom: unwrapParagraphs(requireString(root, 'symptom')),
       runsInTab: readChoice(root, 'tab', [true, false]) && !needsCommandLine,
       needsCommandLine,
     },
@@ -59,9 +59,9 @@ export function parseExercise(text: string, files: ScenarioFiles = {}): Exercise
     namespaces: [...new Set([exerciseNamespace, ...namespaces])],
     goals: requireItems(root, 'check', listLengthMax).map((node) => parseGoal(node, parser)),
     hints: requireItems(root, 'hints', listLengthMax).map(parseHint),
-    solution: requiredText(root, 'solution').split('\n'),
-    repairs: { right: repairsOf(root, 'right'), wrong: repairsOf(root, 'wrong') },
-    explanation: unwrapParagraphs(requiredText(root, 'explanation')),
+    solution: requireString(root, 'solution').split('\n'),
+    repairs: { right: parseRepairs(root, 'right'), wrong: parseRepairs(root, 'wrong') },
+    explanation: unwrapParagraphs(requireString(root, 'explanation')),
     cleanUpSteps: cleanUpNodes.map((node) => parseCleanUpStep(node, parser)),
   };
 }
@@ -70,10 +70,10 @@ function setUpStep(node: YamlNode, parser: StepParser): SetUpStep {
   const { line } = node;
   if (node.is === 'scalar' && node.value === 'backup') return { line, do: 'backup' };
   if (node.is === 'map' && node.fields.has('stop')) return stopStep(node);
-  const patch = fieldOf(node, 'patchNodes');
-  if (node.is === 'map' && patch !== undefined) {
+  const patchNode = fieldOf(node, 'patchNodes');
+  if (node.is === 'map' && patchNode !== undefined) {
     rejectUnknownFields(node, ['patchNodes'], "a step 'patchNodes'");
-    const merge = plainValue(patch);
+    const merge = toPlainValue(patchNode);
     if (!isObject(merge))
       throw errorAt(node, 'patchNodes must be a map like { spec: { unschedulable: true } }');
     return { line, do: 'patchNodes', merge };
@@ -97,7 +97,7 @@ function setUpStep(node: YamlNode, parser: StepParser): SetUpStep {
 
 function stopStep(node: YamlMap): SetUpStep {
   rejectUnknownFields(node, ['stop', 'wholeNode'], "a step 'stop'");
-  const target = requiredText(node, 'stop');
+  const target = requireString(node, 'stop');
   if (!isTarget(target) || roleOf(target) !== undefined)
     throw errorAt(node, `stop needs an instance (node-2) or a kind (scheduler), not '${target}'`);
   if (isObserver(target) || isObserver(`${target}-0`))
@@ -131,14 +131,14 @@ function parseGoal(node: YamlNode, parser: StepParser): Goal {
       'each check must be a map like { goal: The shop responds., expect: service web answers }',
     );
   rejectUnknownFields(node, ['goal', 'expect', 'otherwise'], 'an item of check');
-  const { expectation } = parser.parseExpectation('expect', plainValue(expectNode), expectNode);
+  const { expectation } = parser.parseExpectation('expect', toPlainValue(expectNode), expectNode);
   rejectVerdictCondition(expectation.condition, expectNode);
   if (expectation.withinMs + expectation.forMs > goalMsMax)
     throw errorAt(
       expectNode,
       `in a check, 'within' and 'for' must add up to at most ${formatDuration(goalMsMax)}`,
     );
-  return { text: requiredText(node, 'goal'), expectation, failureMessage: textOf(node, 'otherwise') };
+  return { text: requireString(node, 'goal'), expectation, failureMessage: textOf(node, 'otherwise') };
 }
 
 function rejectVerdictCondition(condition: Condition, node: YamlNode): void {
@@ -146,9 +146,9 @@ function rejectVerdictCondition(condition: Condition, node: YamlNode): void {
     throw errorAt(node, 'this condition needs the live verdict, which an exercise does not run');
 }
 
-function repairsOf(root: YamlMap, field: string): string[][] {
+function parseRepairs(root: YamlMap, field: string): string[][] {
   return (root.fields.has(field) ? requireItems(root, field, listLengthMax) : []).map((node) => {
-    const value = plainValue(node);
+    const value = toPlainValue(node);
     if (typeof value === 'string') return value.trim().split('\n');
     throw errorAt(
       node,
@@ -158,7 +158,7 @@ function repairsOf(root: YamlMap, field: string): string[][] {
 }
 
 function parseHint(node: YamlNode): string {
-  const value = plainValue(node);
+  const value = toPlainValue(node);
   if (typeof value === 'string') return unwrapParagraphs(value.trim());
   throw errorAt(node, "a hint must be a string; put it in quotes if it contains ': '");
 }

@@ -43,7 +43,7 @@ export function createExerciseService(dependencies: ExerciseDependencies): WireS
     authorize: requireOperator,
     unary: {
       [exerciseMethods.list]: async () =>
-        toResponse({ ...(await listExercises(disk, exerciseFolders)), ...(await session.progress()) }),
+        toResponse({ ...(await listExercises(disk, exerciseFolders)), ...(await session.readProgress()) }),
       [exerciseMethods.check]: async () => toResponse(await session.check()),
       [exerciseMethods.hint]: async () => toResponse(await session.revealHint()),
       [exerciseMethods.solve]: async () => toResponse(await session.solve()),
@@ -63,7 +63,7 @@ export function createExerciseService(dependencies: ExerciseDependencies): WireS
           send(stream, progress);
         });
         try {
-          const initialProgress = await session.progress();
+          const initialProgress = await session.readProgress();
           if (!hasChanged) send(stream, initialProgress);
           await waitForAbort(stream.signal);
         } finally {

@@ -33,8 +33,8 @@ export class ExerciseSession {
     this.#progressFile = new ProgressFile(dependencies.world.disk, dependencies.dataDirectory);
   }
 
-  async progress(): Promise<ExerciseProgress> {
-    return publicPartOf(await this.#progressFile.read());
+  async readProgress(): Promise<ExerciseProgress> {
+    return progressViewOf(await this.#progressFile.read());
   }
 
   /** Calls the listener after each change, until the returned function is called. */
@@ -147,7 +147,7 @@ export class ExerciseSession {
 
   async #save(progress: Progress): Promise<void> {
     await this.#progressFile.write(progress);
-    for (const listener of this.#listeners) listener(publicPartOf(progress));
+    for (const listener of this.#listeners) listener(progressViewOf(progress));
   }
 }
 
@@ -168,7 +168,7 @@ function requireOpenAttempt({ attempt }: Progress): Attempt {
   );
 }
 
-function publicPartOf({ solved, attempt }: Progress): ExerciseProgress {
+function progressViewOf({ solved, attempt }: Progress): ExerciseProgress {
   return attempt?.isOpen === true ? { solved, open: viewOf(attempt) } : { solved };
 }
 

@@ -9,7 +9,7 @@ import {
   StepFailure,
 } from '../scenario/dependencies.js';
 import { missingTargets, targetsOf } from '../scenario/needs.js';
-import { type Permission, permissionsOf, permissionsToSee } from '../scenario/permissions.js';
+import { type Permission, permissionsForStep, permissionsToEvaluate } from '../scenario/permissions.js';
 import type { Expectation } from '../scenario/scenario.js';
 import { StepRunner } from '../scenario/steps.js';
 import { checkGoals } from './check.js';
@@ -122,7 +122,7 @@ function defaultAccountExpectation(namespace: string): Expectation {
 export function permissionsOfExercise({ steps, cleanUpSteps, goals, namespaces }: Exercise): Permission[] {
   const stepPermissions = [...steps, ...cleanUpSteps].flatMap((step): Permission[] => {
     if (step.do === 'patchNodes') return [{ verb: 'patch', group: '', resource: 'nodes' }];
-    return step.do === 'apply' || step.do === 'stop' || step.do === 'backup' ? [] : permissionsOf(step);
+    return step.do === 'apply' || step.do === 'stop' || step.do === 'backup' ? [] : permissionsForStep(step);
   });
   const namespacePermissions = namespaces.flatMap((name) =>
     ['create', 'delete'].map((verb) => ({ verb, group: '', resource: 'namespaces', name })),
@@ -130,6 +130,6 @@ export function permissionsOfExercise({ steps, cleanUpSteps, goals, namespaces }
   return [
     ...stepPermissions,
     ...namespacePermissions,
-    ...goals.flatMap(({ expectation }) => permissionsToSee(expectation.condition)),
+    ...goals.flatMap(({ expectation }) => permissionsToEvaluate(expectation.condition)),
   ];
 }

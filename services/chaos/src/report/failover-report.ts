@@ -4,7 +4,7 @@ import type { Incident } from '@kubelab/history/incidents';
 import type { FailureLog } from './failure-log.js';
 import type { GapLog } from './gap-log.js';
 import type { OperationLog } from './operation-log.js';
-import type { RaftLog } from './raft-log.js';
+import type { LeaderHistory } from './raft-log.js';
 import type { ReadinessLog } from './readiness-log.js';
 
 /** Limit of elections in a report. Further ones appear only in the fault's incident. */
@@ -13,7 +13,7 @@ const successionsMax = 5;
 /** All measurements. Times are monotonic. */
 export interface Measurements {
   readonly operations: OperationLog;
-  readonly raft: RaftLog;
+  readonly leaderHistory: LeaderHistory;
   readonly watches: GapLog;
   readonly readiness: ReadinessLog;
   readonly failures: FailureLog;
@@ -47,7 +47,7 @@ export function buildFailoverReport(
   span: ReportSpan,
   incident?: Incident,
 ): FailoverReport {
-  const { raft } = measurements;
+  const { leaderHistory } = measurements;
   const { fromMs, toMs, verifiedUntilMs } = span;
   const steps = incident?.steps ?? [];
   const injectedAtMs = steps.find(({ subject }) => subject === `fault/${record.id}`)?.timeMs ?? Number.NaN;
@@ -55,15 +55,15 @@ export function buildFailoverReport(
   const isCutOff = record.fault?.kind === 'partition' || record.fault?.kind === 'pause';
   const exactLeaderlessMs =
     incident &&
-    measureElectionMs({ ...incident, steps: stepsInSpan }, raft.leaderAt(fromMs), isCutOff ? injectedAtMs : undefined);
+    measureElectionMs({ ...incident, steps: stepsInSpan }, leaderHistory.leaderAt(fromMs), isCutOff ? injectedAtMs : undefined);
   const leaderlessMs =
-    (raft.leader === undefined ? undefined : exactLeaderlessMs) ?? raft.leaderlessMs(fromMs, toMs) ?? null;
+    (leaderHistory.leader === undefined ? undefined : exactLeaderlessMs) ?? leaderHistory.leaderlessMs(fromMs, toMs) ?? null;
   const { text: clientLines, ...metrics } = verifiedUntilMs === undefined ? unmeasured : clientMetrics(measurements, span);
   const leaderlessText = leaderlessMs === null ? 'an unknown time' : humanDuration(leaderlessMs);
   const text = [
     `${record.text}: observed for ${humanDuration(toMs - fromMs)}`,
     ...(record.hits === undefined ? [] : [`the fault had ${describeHits(record)}`]),
-    `without a leader for ${leaderlessText}${leaderText(raft.leaderAt(fromMs), raft.leadersBetween(fromMs, toMs))}`,
+    `without a leader for ${leaderlessText}${leaderText(leaderHistory.leaderAt(fromMs), leaderHistory.leadersBetween(fromMs, toMs))}`,
     ...stepsInSpan
       .filter(isTakeoverStep)
       .slice(0, successionsMax)

@@ -15,12 +15,12 @@ export async function fetchFaultIncident(
   faultId: string,
 ): Promise<Incident | undefined> {
   const client = dialWire(context, { addresses: [address], tls, to: 'history-0' });
-  const query = async (method: string, head: object = {}) => {
+  const queryHistory = async (method: string, head: object = {}) => {
     const { payload } = await client.request(`history.${method}`, { head, payload: noBytes }, { deadlineMs });
     return JSON.parse(new TextDecoder().decode(payload));
   };
   try {
-    return await findLatestIncident(query, `fault/${faultId}`);
+    return await findLatestIncident(queryHistory, `fault/${faultId}`);
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     context.telemetry.log.warn(

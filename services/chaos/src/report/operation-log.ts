@@ -28,20 +28,20 @@ export class OperationLog {
 
   /** Adds the recorder's new entries since the last call. */
   take(recorder: Recorder): void {
-    const { revisions, registers, setHistory, txns } = recorder;
+    const { revisions, registerHistory, setHistory, txns } = recorder;
     const offsets = this.#readOffsets.get(recorder) ?? { responses: 0, histories: [0, 0, 0] };
     for (const { calledAtMs, returnedAtMs, changed } of revisions.slice(offsets.responses))
       this.#responses.push({ returnedAtMs: returnedAtMs, calledAtMs, isWrite: changed });
     const [registerOffset = 0, setOffset = 0, txnOffset = 0] = offsets.histories;
     const unknown = [
-      ...unknownWrites(registers, registerOffset, registerModel.isWrite),
+      ...unknownWrites(registerHistory, registerOffset, registerModel.isWrite),
       ...unknownWrites(setHistory, setOffset, setModel.isWrite),
       ...unknownWrites(txns, txnOffset, txnModel.isWrite),
     ];
     this.#ambiguousWriteTimes.push(...unknown);
     this.#readOffsets.set(recorder, {
       responses: revisions.length,
-      histories: [registers.length, setHistory.length, txns.length],
+      histories: [registerHistory.length, setHistory.length, txns.length],
     });
     this.#trim();
   }

@@ -40,7 +40,7 @@ export function findMajorityLeader(members: readonly MemberView[], memberCount: 
  * Records which member led etcd at each poll, for fault reports. Times are monotonic. Beyond `samplesMax`
  * samples, the oldest are dropped.
  */
-export class RaftLog {
+export class LeaderHistory {
   #samples: Sample[] = [];
 
   add(atMs: number, members: readonly MemberView[], memberCount: number): void {

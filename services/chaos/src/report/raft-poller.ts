@@ -1,4 +1,4 @@
-import { dialWire, noBytes, PerEntry, type WireClient, type WireContext, WireError } from '@kubelab/wire';
+import { dialWire, noBytes, ResourceMap, type WireClient, type WireContext, WireError } from '@kubelab/wire';
 import type { Address, TlsMaterial, World } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { Addresses } from '../component-calls.js';
@@ -24,11 +24,11 @@ interface MemberConnection {
  */
 export class RaftPoller {
   readonly #world: World;
-  readonly #members: PerEntry<Address, MemberConnection>;
+  readonly #members: ResourceMap<Address, MemberConnection>;
 
   constructor(context: WireContext, tls: TlsMaterial, memberAddresses: Addresses) {
     this.#world = context.world;
-    this.#members = new PerEntry(memberAddresses, (name, address): MemberConnection => {
+    this.#members = new ResourceMap(memberAddresses, (name, address): MemberConnection => {
       const client = dialWire(context, { addresses: [address], tls, to: name });
       return { client, view: undefined, respondedAtMs: 0, end: () => void client.close() };
     });
@@ -40,13 +40,13 @@ export class RaftPoller {
 
   /** Returns the views of members that respond in time or did so recently. */
   async poll(): Promise<MemberView[]> {
-    const responses = await Promise.all(this.#members.values().map((member) => this.#query(member)));
+    const responses = await Promise.all(this.#members.values().map((member) => this.#pollMember(member)));
     return responses.filter((response) => response !== undefined);
   }
 
-  async #query(member: MemberConnection): Promise<MemberView | undefined> {
+  async #pollMember(member: MemberConnection): Promise<MemberView | undefined> {
     const { clock } = this.#world;
-    const view = await query(member.client);
+    const view = await fetchView(member.client);
     const nowMs = clock.monotonicMs();
     if (view !== undefined) {
       member.view = view;
@@ -62,7 +62,7 @@ export class RaftPoller {
   }
 }
 
-async function query(client: WireClient): Promise<MemberView | undefined> {
+async function fetchView(client: WireClient): Promise<MemberView | undefined> {
   try {
     const { head } = await client.request('debug.raft', { head: {}, payload: noBytes }, { deadlineMs });
     if (typeof head !== 'object' || head === null) return undefined;

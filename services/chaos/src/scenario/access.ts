@@ -21,8 +21,8 @@ export async function checkPolicies(
 ): Promise<ConditionResult> {
   const { allow, from, to, port } = condition;
   const [sources, targets, policies, namespaces] = await Promise.all([
-    runningPods(from, client),
-    runningPods(to, client),
+    listRunningPods(from, client),
+    listRunningPods(to, client),
     client.for<NetworkPolicy>(networkPolicyKind).list(),
     client.for<Namespace>(namespaceKind).list(),
   ]);
@@ -76,7 +76,7 @@ async function listOtherClients(
   ]);
 }
 
-async function runningPods({ namespace, selector }: PodSet, client: Client): Promise<Pod[]> {
+async function listRunningPods({ namespace, selector }: PodSet, client: Client): Promise<Pod[]> {
   const { items } = await client.for<Pod>(podKind).list({ namespace, labelSelector: selector });
   return items.filter(
     ({ metadata, status }) => metadata.deletionTimestamp === undefined && status?.phase === 'Running',
@@ -103,7 +103,7 @@ export async function checkAccount(
     organizations: ['system:serviceaccounts', `system:serviceaccounts:${namespace}`],
   };
   const hasPermission = await isAllowed(client, user, request);
-  for (const permission of hasPermission && isExclusive ? permissionsBeyond(request) : [])
+  for (const permission of hasPermission && isExclusive ? listExcessPermissions(request) : [])
     if (await isAllowed(client, user, permission))
       return {
         holds: false,
@@ -115,7 +115,7 @@ export async function checkAccount(
   };
 }
 
-function permissionsBeyond(grantedPermission: Permission): Permission[] {
+function listExcessPermissions(grantedPermission: Permission): Permission[] {
   const otherResources = Object.entries(sampledResources).flatMap(([group, resources]) =>
     resources.map((resource) => ({ ...grantedPermission, group, resource })),
   );

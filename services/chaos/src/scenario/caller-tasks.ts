@@ -39,7 +39,7 @@ export class CallerTasks<Task> {
     if (error !== undefined) throw new StepFailure(error);
   }
 
-  pending(id: unknown): Task | undefined {
+  pendingTask(id: unknown): Task | undefined {
     return this.#pendingTasks.get(id)?.task;
   }
 

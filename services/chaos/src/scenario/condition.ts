@@ -191,7 +191,7 @@ const parsers: readonly (readonly [RegExp, ConditionParser])[] = [
     ([, name, operator, text = '']) => {
       const metric = metrics.find((known) => known === name);
       const comparison = comparisons.find((known) => known === operator);
-      const value = quantityOf(text);
+      const value = parseNumberOrDuration(text);
       if (metric === undefined || comparison === undefined || value === undefined) return undefined;
       return { is: 'report', metric, comparison, value };
     },
@@ -209,7 +209,7 @@ function parseLeaderCondition(keyword: string | undefined): Condition | undefine
 }
 
 /** Parses a number (`5`) or a time (`2s`). */
-function quantityOf(text: string): number | undefined {
+function parseNumberOrDuration(text: string): number | undefined {
   return /^\d+$/.test(text) ? Number(text) : parseDuration(text);
 }
 

@@ -13,7 +13,7 @@ import type { LiveVerdict } from '../verdict/live-verdict.js';
 import type { ObjectName } from './scenario.js';
 
 const triesMax = 20;
-const retryMs = 500;
+const retryDelayMs = 500;
 
 /** The engine's methods that scenarios use. */
 export interface ChaosControl {
@@ -82,7 +82,7 @@ export async function withRetry<T>(
       if (!(error instanceof ApiError)) throw error;
       if (!isRetryable(error) || attempt >= triesMax) throw error;
     }
-    await world.timers.sleep(retryMs);
+    await world.timers.sleep(retryDelayMs);
   }
 }
 

@@ -61,8 +61,8 @@ export async function checkVariable(
       : undefined;
   const resolveVariable = async ({ env = [], envFrom = [] }: Container) => {
     const envEntry = env.findLast((entry) => entry.name === variable);
-    const reference = envEntry?.valueFrom?.configMapKeyRef;
-    if (envEntry !== undefined) return envEntry.value ?? readConfigMapKey(reference?.name, reference?.key);
+    const keyRef = envEntry?.valueFrom?.configMapKeyRef;
+    if (envEntry !== undefined) return envEntry.value ?? readConfigMapKey(keyRef?.name, keyRef?.key);
     const sources = envFrom.filter(({ prefix = '' }) => variable.startsWith(prefix));
     const values = await Promise.all(
       sources.map(({ configMapRef, prefix = '' }) => readConfigMapKey(configMapRef?.name, variable.slice(prefix.length))),

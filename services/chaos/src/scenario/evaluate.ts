@@ -297,10 +297,10 @@ export function checkField(
   if (object === undefined) return { holds: test.is === 'absent', saw: `${what} does not exist` };
   const values = parseJsonPath(path)?.(object) ?? [];
   const saw = `${path} of ${what} is ${values.length === 0 ? 'absent' : values.map(textOf).join(', ')}`;
-  return { holds: passes(test, values), saw };
+  return { holds: passesFieldTest(test, values), saw };
 }
 
-function passes(test: FieldTest, values: readonly unknown[]): boolean {
+function passesFieldTest(test: FieldTest, values: readonly unknown[]): boolean {
   // The API omits counters that are 0.
   const [value = 0] = values;
   switch (test.is) {

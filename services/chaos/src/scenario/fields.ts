@@ -1,7 +1,7 @@
 /** Reads the fields of a scenario's YAML. Invalid input throws ScenarioError with its line. */
 import type { YamlMap, YamlNode } from '@kubelab/api';
 import { ScenarioError } from './scenario.js';
-import { plainValue } from './values.js';
+import { toPlainValue } from './values.js';
 
 export function fieldOf(node: YamlNode, name: string): YamlNode | undefined {
   return node.is === 'map' ? node.fields.get(name)?.node : undefined;
@@ -9,7 +9,7 @@ export function fieldOf(node: YamlNode, name: string): YamlNode | undefined {
 
 export function textOf(map: YamlMap, field: string): string | undefined {
   const node = fieldOf(map, field);
-  const value = node && plainValue(node);
+  const value = node && toPlainValue(node);
   if (value === undefined || value === null) return undefined;
   if (typeof value === 'string') return value.trim();
   throw errorAt(node ?? map, `${field} must be a string`);
@@ -22,7 +22,7 @@ export function readStringList(map: YamlMap, field: string): string[] {
   // A trailing YAML comment is preserved as part of the returned string.
   return node.items.map((item) => {
     if (item.is !== 'scalar') throw errorAt(item, `${field} must be a string`);
-    return `${String(plainValue(item))}${item.comment ? `   #${item.comment}` : ''}`;
+    return `${String(toPlainValue(item))}${item.comment ? `   #${item.comment}` : ''}`;
   });
 }
 
@@ -45,7 +45,7 @@ export function requireItems(map: YamlMap, field: string, itemsMax: number): rea
   return node.items;
 }
 
-export function requiredText(map: YamlMap, field: string): string {
+export function requireString(map: YamlMap, field: string): string {
   const text = textOf(map, field);
   if (text === undefined || text === '') throw errorAt(map, `the field ${field} is missing`);
   return text;

@@ -27,7 +27,7 @@ export class IncidentReporter {
   }
 
   /** Records a step that has passed, if the step has a role in the incident. */
-  async passed(step: Step, startedMs: number, observation: string): Promise<void> {
+  async recordPassedStep(step: Step, startedMs: number, observation: string): Promise<void> {
     if (step.incident === undefined) return;
     const { role, text } = step.incident;
     const openSymptom = this.#undoLog.entries.find((entry) => entry.is === 'symptom');

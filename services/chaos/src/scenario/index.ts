@@ -1,7 +1,7 @@
 /** The format of scenarios, for programs that run them without the chaos engine. */
 export { checkField, checkPods } from './evaluate.js';
-export { readChoice, errorAt, fieldOf, requireItems, rejectUnknownFields, requiredText, textOf } from './fields.js';
+export { readChoice, errorAt, fieldOf, requireItems, rejectUnknownFields, requireString, textOf } from './fields.js';
 export { readScenarioFile, type ScenarioFile } from './file.js';
 export { failoverFields, parseRootMap, scenarioFields, stepKinds, stepsMax } from './parse.js';
 export type { ConditionResult, Expectation, ObjectName, Step } from './scenario.js';
-export { toKubeObject, plainValue } from './values.js';
+export { toKubeObject, toPlainValue } from './values.js';

@@ -1,7 +1,7 @@
 /** Parses the explanatory fields of a scenario: lessons, dashboard hints and incident roles. */
 import type { YamlMap } from '@kubelab/api';
 import type { Illustration } from '@kubelab/chaos';
-import { errorAt, fieldOf, rejectUnknownFields, requiredText, textOf, readStringList } from './fields.js';
+import { errorAt, fieldOf, rejectUnknownFields, requireString, textOf, readStringList } from './fields.js';
 import { incidentRoles, type Step } from './scenario.js';
 
 export const stageFields = ['show', 'highlight', 'view'];
@@ -39,5 +39,5 @@ export function parseIncident(step: YamlMap): Pick<Step, 'incident'> {
   const [role, secondRole] = incidentRoles.filter((name) => step.fields.has(name));
   if (secondRole !== undefined)
     throw errorAt(step, `a step cannot have both of the fields ${role} and ${secondRole}`);
-  return role === undefined ? {} : { incident: { role, text: requiredText(step, role) } };
+  return role === undefined ? {} : { incident: { role, text: requireString(step, role) } };
 }

@@ -23,12 +23,12 @@ export function outlineOf(step: Step): StepOutline {
     return { sentence: `The lab ${role === 'change' ? text : `checks that ${text}`}.`, isRoutine: false };
   }
   return {
-    sentence: `The lab ${predicateOf(step)}.`,
+    sentence: `The lab ${actionPhrase(step)}.`,
     isRoutine: step.do === 'expect' || step.do === 'sleep',
   };
 }
 
-function predicateOf(step: Step): string {
+function actionPhrase(step: Step): string {
   switch (step.do) {
     case 'apply':
       return `applies ${joinWithAnd(step.objects.map(({ kind, metadata }) => `${kind} ${metadata.name}`))}`;

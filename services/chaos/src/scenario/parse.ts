@@ -26,7 +26,7 @@ import {
   ScenarioError,
   type Step,
 } from './scenario.js';
-import { parseFaultNode, toKubeObject, plainValue } from './values.js';
+import { parseFaultNode, toKubeObject, toPlainValue } from './values.js';
 
 export const stepsMax = 500;
 /** 24 days: the timers of Node.js are limited to 2^31 ms, and fire immediately for longer times. */
@@ -200,7 +200,7 @@ export class StepParser {
   }
 
   #parseAction(kind: StepKind, node: YamlMap, valueNode: YamlNode) {
-    const value = plainValue(valueNode);
+    const value = toPlainValue(valueNode);
     switch (kind) {
       case 'apply': {
         const objects =
@@ -209,14 +209,14 @@ export class StepParser {
         return { do: kind, objects, text: `apply ${objectNames.join(', ')}` };
       }
       case 'patch':
-        return this.#patch(value, valueNode);
+        return this.#parsePatch(value, valueNode);
       case 'delete': {
         const namespace = textOf(node, 'namespace');
         const targets = this.#toArray(value).map((name) => this.#parseObjectName(name, namespace, valueNode));
         return { do: kind, targets, text: `delete ${this.#toArray(value).join(', ')}` };
       }
       case 'rewrite':
-        return this.#rewrite(value, valueNode);
+        return this.#parseRewrite(value, valueNode);
       case 'store':
         return storeStep(String(value), valueNode);
       case 'certificate':
@@ -258,7 +258,7 @@ export class StepParser {
   }
 
   /** Parses `{ object: deployment/web, merge: { spec: { replicas: 2 } } }`. */
-  #patch(value: unknown, valueNode: YamlNode) {
+  #parsePatch(value: unknown, valueNode: YamlNode) {
     if (valueNode.is !== 'map' || !isObject(value) || !isObject(value.merge))
       throw errorAt(
         valueNode,
@@ -271,7 +271,7 @@ export class StepParser {
     return { do: 'patch' as const, target, merge: value.merge, isTemporary, text };
   }
 
-  #rewrite(value: unknown, valueNode: YamlNode) {
+  #parseRewrite(value: unknown, valueNode: YamlNode) {
     if (valueNode.is !== 'map' || !isObject(value) || typeof value.configMap !== 'string')
       throw errorAt(valueNode, 'rewrite must be a map like { configMap: report, kibibytes: 300, times: 5 }');
     rejectUnknownFields(valueNode, ['configMap', 'namespace', 'kibibytes', 'times', 'untilFull'], 'rewrite');
@@ -322,12 +322,12 @@ export class StepParser {
   ): { expectation: Expectation; text: string } {
     const withinDefault = kind === 'wait' ? waitMsDefault : 0;
     if (typeof value === 'string') {
-      const parsed = parseCondition(value, this.#namespace);
-      if (parsed === undefined)
+      const parsedCondition = parseCondition(value, this.#namespace);
+      if (parsedCondition === undefined)
         throw errorAt(valueNode, `'${value}' is not a condition; ${syntaxHintFor(value)}`);
-      const { condition, forMs = 0 } = parsed;
+      const { condition, forMs = 0 } = parsedCondition;
       const defaultMs = Math.max(withinDefault, withinMsDefaults[condition.is] ?? 0);
-      const withinMs = parsed.withinMs ?? defaultMs;
+      const withinMs = parsedCondition.withinMs ?? defaultMs;
       return { expectation: { condition, withinMs, forMs }, text: value };
     }
     if (valueNode.is !== 'map' || !isObject(value)) throw errorAt(valueNode, `${kind} needs a condition`);
@@ -446,10 +446,10 @@ function storeStep(value: string, valueNode: YamlNode) {
   const commonFields = { do: 'store' as const, text: `store: ${value}` };
   const action = (['compact', 'defragment', 'disarm'] as const).find((known) => known === value);
   if (action !== undefined) return { ...commonFields, request: { action } };
-  const room = /^leave (\d{1,4}) MiB$/.exec(value)?.[1];
-  if (room === undefined)
+  const freeMebibytes = /^leave (\d{1,4}) MiB$/.exec(value)?.[1];
+  if (freeMebibytes === undefined)
     throw errorAt(valueNode, "store needs compact, defragment, disarm, or a quota such as 'leave 4 MiB'");
-  return { ...commonFields, request: { action: 'limit' as const, roomBytes: Number(room) * 2 ** 20 } };
+  return { ...commonFields, request: { action: 'limit' as const, roomBytes: Number(freeMebibytes) * 2 ** 20 } };
 }
 
 /** Sets the default namespace, like kubectl without -n. */

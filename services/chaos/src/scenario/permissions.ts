@@ -17,7 +17,7 @@ export interface Permission {
   readonly name?: string;
 }
 
-const rbac = 'rbac.authorization.k8s.io';
+const rbacGroup = 'rbac.authorization.k8s.io';
 /** Includes `delete`, because applied objects are deleted when the scenario finishes. */
 const applyVerbs = ['create', 'patch', 'delete'];
 
@@ -86,22 +86,22 @@ export function describePermission({ verb, resource, name, namespace }: Permissi
 }
 
 /** Fault and store steps need no API permission: they are open to every operator. */
-export function permissionsOf(step: Step): Permission[] {
+export function permissionsForStep(step: Step): Permission[] {
   switch (step.do) {
     case 'apply':
-      return step.objects.flatMap((object) => permissionsFor(objectNameOf(object), applyVerbs));
+      return step.objects.flatMap((object) => permissionsForObject(objectNameOf(object), applyVerbs));
     case 'certificate':
-      return permissionsFor(step.target, applyVerbs);
+      return permissionsForObject(step.target, applyVerbs);
     case 'patch':
     case 'rewrite':
-      return permissionsFor(step.target, ['patch']);
+      return permissionsForObject(step.target, ['patch']);
     case 'delete':
-      return step.targets.flatMap((target) => permissionsFor(target, ['delete']));
+      return step.targets.flatMap((target) => permissionsForObject(target, ['delete']));
     case 'outOfService':
     case 'inService':
       return [{ verb: 'patch', group: '', resource: 'nodes', name: step.node }];
     case 'expect':
-      return permissionsToSee(step.expectation.condition);
+      return permissionsToEvaluate(step.expectation.condition);
     case 'fault':
     case 'heal':
     case 'sleep':
@@ -116,10 +116,10 @@ export function permissionsOf(step: Step): Permission[] {
  * Returns the permissions needed to evaluate a condition. Most conditions need none: they reveal only names
  * and states, which every operator can already see.
  */
-export function permissionsToSee(condition: Condition): Permission[] {
+export function permissionsToEvaluate(condition: Condition): Permission[] {
   switch (condition.is) {
     case 'object':
-      return permissionsFor(condition.name, ['get']);
+      return permissionsForObject(condition.name, ['get']);
     case 'variable': {
       const { namespace, name } = condition;
       return [
@@ -138,11 +138,11 @@ export function permissionsToSee(condition: Condition): Permission[] {
   }
 }
 
-function permissionsFor(target: ObjectName, verbs: readonly string[]): Permission[] {
+function permissionsForObject(target: ObjectName, verbs: readonly string[]): Permission[] {
   const { group, resource } = kindInfoOf(target);
   const { namespace, name } = target;
   const permissions: Permission[] = verbs.map((verb) => ({ verb, group, resource, namespace, name }));
-  if (group !== rbac || !verbs.includes('patch')) return permissions;
+  if (group !== rbacGroup || !verbs.includes('patch')) return permissions;
   // RBAC lets chaos-0 grant any permission that chaos-0 holds. To prevent privilege escalation, the user
   // needs `bind` or `escalate`.
   const grantPermissions = resource.endsWith('bindings')

@@ -9,7 +9,7 @@ import { pollIntervalMs, StepRunner } from './steps.js';
 import { undo } from './undo.js';
 
 /** LiveVerdict.report() takes at most this long. */
-const reportMaxMs = 35_000;
+const reportTimeoutMs = 35_000;
 /** How long the first step waits at most for the live verdict's test clients to start. */
 const warmUpMs = 20_000;
 /**
@@ -65,13 +65,13 @@ export class ScenarioRun {
     const { hasVerdict, hasClient, steps, title } = this.#scenario;
     const wasOff = hasVerdict && verdict.status().state === 'off';
     const startedMs = world.clock.monotonicMs();
-    let passed = 0;
+    let passedCount = 0;
     let failedCount = 0;
     const emitStep = (step: number, state: 'running' | 'passed' | 'failed', text: string, extraFields = {}) =>
       this.#emit({ atMs: Math.round(world.clock.monotonicMs() - startedMs), step, state, text, ...extraFields });
     const runner = new StepRunner(this.#dependencies, title, this.#undoLog, (grant) =>
       this.#requestGrant(grant, signal, (id) =>
-        emitStep(passed + 1, 'running', steps[passed]?.text ?? '', { loan: id }),
+        emitStep(passedCount + 1, 'running', steps[passedCount]?.text ?? '', { loan: id }),
       ),
     );
     const incidentReporter = new IncidentReporter(tracer, this.#undoLog);
@@ -92,8 +92,8 @@ export class ScenarioRun {
           const stepStartedAtMs = tracer.nowMs();
           if (hasClient) await runner.requireTargets(step);
           const observation = await runner.take(step, signal);
-          await incidentReporter.passed(step, stepStartedAtMs, observation);
-          passed += 1;
+          await incidentReporter.recordPassedStep(step, stepStartedAtMs, observation);
+          passedCount += 1;
           emitStep(index + 1, 'passed', observation === '' ? step.text : `${step.text}: ${observation}`);
           if (hasClient && step === steps.at(-1)) await runner.waitForFaultsToExpire(signal);
         } catch (error) {
@@ -118,7 +118,7 @@ export class ScenarioRun {
         emitStep(cleanupStepNumber, 'failed', `the verdict: ${violationOf(report) ?? 'violated'}`);
       }
       const faults = runner.faultIds.flatMap((id) => this.#dependencies.engine.find(id) ?? []);
-      this.#emit({ done: true, passed, failed: failedCount, faults, verdict: report });
+      this.#emit({ done: true, passed: passedCount, failed: failedCount, faults, verdict: report });
     }
   }
 
@@ -168,7 +168,7 @@ export class ScenarioRun {
   /** Waits for the reports of the scenario's faults, which are created after the cluster has recovered. */
   async #waitForReports(faultIds: readonly string[]): Promise<void> {
     const { world, engine } = this.#dependencies;
-    const deadlineMs = world.clock.monotonicMs() + reportMaxMs;
+    const deadlineMs = world.clock.monotonicMs() + reportTimeoutMs;
     const awaitsReport = (id: string) => {
       const record = engine.find(id);
       return record?.state === 'healed' && record.report === undefined;

@@ -9,7 +9,7 @@ import { Labs } from './labs.js';
 import { UndoLog } from './leftovers.js';
 import { componentsMissingFor } from './needs.js';
 import { parseScenario } from './parse.js';
-import { permissionsOf, requirePermissions, userOf } from './permissions.js';
+import { permissionsForStep, requirePermissions, userOf } from './permissions.js';
 import { parseRequestFiles, rethrowAsInvalidArgument } from './request.js';
 import { lateGrantMs, ScenarioRun } from './run.js';
 import type { Scenario } from './scenario.js';
@@ -61,7 +61,7 @@ export class Scenarios {
       unary: {
         [liveMethods.labs]: async () =>
           toResponse({ labs: await this.#labs.list().catch(rethrowAsInvalidArgument) }),
-        [liveMethods.loan]: ({ head }) => toResponse(this.#currentRun?.grantRequests.pending(idOf(head)) ?? {}),
+        [liveMethods.loan]: ({ head }) => toResponse(this.#currentRun?.grantRequests.pendingTask(idOf(head)) ?? {}),
         [liveMethods.proceed]: ({ head }) => {
           if (this.#currentRun !== undefined && idOf(head) !== undefined) this.#currentRun.grantRequests.finish(head);
           else if (this.#currentRun?.proceed() !== true)
@@ -84,7 +84,7 @@ export class Scenarios {
     const scenario = await readScenario(head, this.#labs);
     const { dependencies, close } = this.#dependencies.surroundings();
     try {
-      await requirePermissions(dependencies.client, user, () => scenario.steps.flatMap(permissionsOf));
+      await requirePermissions(dependencies.client, user, () => scenario.steps.flatMap(permissionsForStep));
       await this.#undoLogLoaded;
       const reason = this.#reasonNotToRun(scenario, dependencies.calls.componentNames);
       if (reason !== undefined) throw new WireError('failedPrecondition', reason);

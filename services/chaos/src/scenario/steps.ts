@@ -5,7 +5,7 @@ import { UndoLog } from './leftovers.js';
 import { ObjectWriter, patchObject, type RequestGrant, readObject } from './objects.js';
 import { setOutOfService } from './out-of-service.js';
 import type { Expectation, Step } from './scenario.js';
-import { maintainStore, rewrite } from './store.js';
+import { maintainStore, rewriteConfigMap } from './store.js';
 
 /** The interval at which conditions are evaluated. */
 export const pollIntervalMs = 100;
@@ -13,7 +13,7 @@ export const pollIntervalMs = 100;
 /** Runs the steps of a scenario or an exercise, and records their changes for the clean-up. */
 export class StepRunner {
   readonly #dependencies: ScenarioDependencies;
-  readonly #reason: string;
+  readonly #faultReason: string;
   readonly #faultNamesById = new Map<string, string | undefined>();
   readonly #undoLog: UndoLog;
   readonly #writer: ObjectWriter;
@@ -30,7 +30,7 @@ export class StepRunner {
     this.#undoLog = undoLog;
     this.#writer = new ObjectWriter(dependencies, undoLog, requestGrant);
     this.#dependencies = dependencies;
-    this.#reason = reason;
+    this.#faultReason = reason;
   }
 
   get faultIds(): string[] {
@@ -55,7 +55,7 @@ export class StepRunner {
         await this.#writer.apply(await this.#certificates.issue(this.#dependencies, step));
         return '';
       case 'rewrite':
-        return rewrite(this.#dependencies, step);
+        return rewriteConfigMap(this.#dependencies, step);
       case 'store':
         if (step.request.action === 'limit') await this.#undoLog.add({ is: 'quota' });
         return maintainStore(this.#dependencies, step.request);
@@ -99,9 +99,9 @@ export class StepRunner {
 
   async #inject(step: Step & { do: 'fault' }): Promise<string> {
     const { engine, verdict } = this.#dependencies;
-    await this.#undoLog.add({ is: 'faults', reason: this.#reason });
+    await this.#undoLog.add({ is: 'faults', reason: this.#faultReason });
     this.#leaderBeforeFault = verdict.raft.leader;
-    const record = await engine.inject(step.fault, { origin: 'scenario', reason: this.#reason });
+    const record = await engine.inject(step.fault, { origin: 'scenario', reason: this.#faultReason });
     this.#faultNamesById.set(record.id, step.as);
     const summary = record.targets.length === 0 ? record.id : `${record.id} at ${record.targets.join(', ')}`;
     return [summary, ...(record.warnings ?? [])].join('; ');

@@ -25,7 +25,7 @@ export async function maintainStore({ calls }: ScenarioDependencies, request: St
 }
 
 /** Overwrites a ConfigMap repeatedly to grow the etcd database. */
-export async function rewrite(
+export async function rewriteConfigMap(
   { client }: ScenarioDependencies,
   { target, bytes, times, untilFull }: Step & { do: 'rewrite' },
 ): Promise<string> {
@@ -50,11 +50,11 @@ export async function rewrite(
  */
 export async function restoreQuota({ calls }: ScenarioDependencies): Promise<void> {
   const members = calls.componentNames.filter((name) => kindOf(name) === 'etcd-raft');
-  const query = (memberNames: readonly string[], request: StoreAction) =>
+  const sendAction = (memberNames: readonly string[], request: StoreAction) =>
     Promise.allSettled(memberNames.map((name) => calls.call(name, 'store.maintain', request)));
-  const unlimitResults = await query(members, { action: 'unlimit' });
+  const unlimitResults = await sendAction(members, { action: 'unlimit' });
   const unresponsive = members.filter((_, index) => unlimitResults[index]?.status === 'rejected');
-  const disarmResults = await query(
+  const disarmResults = await sendAction(
     members.filter((name) => !unresponsive.includes(name)),
     { action: 'disarm' },
   );

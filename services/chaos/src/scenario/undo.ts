@@ -39,9 +39,9 @@ const kindsThatNeedFinalizers = ['CustomResourceDefinition', 'PersistentVolume']
 export async function undo(dependencies: ScenarioDependencies, undoLog: UndoLog): Promise<string[]> {
   const failures: string[] = [];
   // Among the `lentObject` entries, cluster-scoped objects come first.
-  const rank = (entry: UndoEntry) =>
+  const undoRankOf = (entry: UndoEntry) =>
     undoOrder.indexOf(entry.is) - (entry.is === 'lentObject' && entry.target.namespace === undefined ? 0.5 : 0);
-  for (const entry of undoLog.entries.reverse().sort((a, b) => rank(a) - rank(b))) {
+  for (const entry of undoLog.entries.reverse().sort((a, b) => undoRankOf(a) - undoRankOf(b))) {
     // Keep the grant while any `lentObject` remains, because deleting that object requires the grant.
     if (entry.is === 'loan' && undoLog.entries.some(({ is }) => is === 'lentObject')) continue;
     try {
@@ -81,8 +81,8 @@ async function undoEntry(dependencies: ScenarioDependencies, entry: UndoEntry): 
       return deleteWithGrant(dependencies, entry.target, entry.uid);
     case 'loan': {
       const { namespace } = entry;
-      const role = namespace === undefined ? 'ClusterRole' : 'Role';
-      for (const kind of [`${role}Binding`, role])
+      const roleKind = namespace === undefined ? 'ClusterRole' : 'Role';
+      for (const kind of [`${roleKind}Binding`, roleKind])
         await deleteObject(dependencies, {
           kind: { group: 'rbac.authorization.k8s.io', version: 'v1', kind },
           namespace,

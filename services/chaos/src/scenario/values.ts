@@ -7,7 +7,7 @@ import { type FieldType, findKind, isKubeObject, objectType, type YamlNode } fro
 import { FaultError, parseFault } from '@kubelab/chaos';
 
 /** Converts a node that has no schema. Bigints become numbers. */
-export function plainValue(node: YamlNode): unknown {
+export function toPlainValue(node: YamlNode): unknown {
   return convertNode(node, undefined, ({ word, value }) => word ?? withoutBigint(value));
 }
 
@@ -15,7 +15,7 @@ export function plainValue(node: YamlNode): unknown {
  * Converts an inline Kubernetes object. Its kind's schema determines which fields are booleans or numbers.
  */
 export function toKubeObject(node: YamlNode): unknown {
-  const object = plainValue(node);
+  const object = toPlainValue(node);
   if (!isKubeObject(object)) return object;
   const [version = '', group = ''] = object.apiVersion.split('/').reverse();
   const schemaName = findKind({ group, version, kind: object.kind })?.schema;
@@ -35,7 +35,7 @@ export function parseFaultNode(node: YamlNode) {
     return parseFault(convertNode(node, undefined, ({ value }) => withoutBigint(value)));
   } catch (error) {
     if (!(error instanceof FaultError)) throw error;
-    return parseFault(plainValue(node));
+    return parseFault(toPlainValue(node));
   }
 }
 

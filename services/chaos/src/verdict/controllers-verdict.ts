@@ -129,7 +129,7 @@ export class ControllersVerdict {
   }
 
   /** Returns the number of ready endpoints of the Service NAMESPACE/NAME. */
-  readyEndpoints(key: string): number {
+  countReadyEndpoints(key: string): number {
     const slices = this.#informers.endpointSlices
       .list()
       .filter(

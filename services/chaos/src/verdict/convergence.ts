@@ -34,11 +34,11 @@ const serviceLabel = 'kubernetes.io/service-name';
  * controller has finished its work. Pure.
  */
 export function describeUnconverged(objects: ClusterObjects): string[] {
-  const podsOf = groupByOwner(objects.pods.filter(isActive));
+  const podsByOwner = groupByOwner(objects.pods.filter(isActive));
   return [
     ...objects.deployments.flatMap(checkDeployment),
-    ...objects.replicaSets.flatMap((set) => checkReplicaSet(set, podsOf)),
-    ...objects.statefulSets.flatMap((set) => checkStatefulSet(set, podsOf)),
+    ...objects.replicaSets.flatMap((set) => checkReplicaSet(set, podsByOwner)),
+    ...objects.statefulSets.flatMap((set) => checkStatefulSet(set, podsByOwner)),
     ...objects.daemonSets.flatMap(checkDaemonSet),
     ...checkServices(objects),
   ];
@@ -64,10 +64,10 @@ function stallReason(
 
 function checkReplicaSet(
   { metadata, spec, status }: ReplicaSet,
-  podsOf: ReadonlyMap<string, Pod[]>,
+  podsByOwner: ReadonlyMap<string, Pod[]>,
 ): string[] {
   const desiredReplicas = spec?.replicas ?? 1;
-  const pods = podsOf.get(metadata.uid ?? '')?.length ?? 0;
+  const pods = podsByOwner.get(metadata.uid ?? '')?.length ?? 0;
   if (!isGenerationObserved(metadata, status)) return [`ReplicaSet ${nameOf(metadata)} is not reconciled yet`];
   if (pods !== desiredReplicas) return [`ReplicaSet ${nameOf(metadata)} has ${pods} pods, not ${desiredReplicas}`];
   if ((status?.replicas ?? 0) !== pods)
@@ -82,10 +82,10 @@ function checkReplicaSet(
 
 function checkStatefulSet(
   { metadata, spec, status }: StatefulSet,
-  podsOf: ReadonlyMap<string, Pod[]>,
+  podsByOwner: ReadonlyMap<string, Pod[]>,
 ): string[] {
   const desiredReplicas = spec?.replicas ?? 1;
-  const pods = podsOf.get(metadata.uid ?? '')?.length ?? 0;
+  const pods = podsByOwner.get(metadata.uid ?? '')?.length ?? 0;
   if (!isGenerationObserved(metadata, status)) return [`StatefulSet ${nameOf(metadata)} is not reconciled yet`];
   if (pods !== desiredReplicas) return [`StatefulSet ${nameOf(metadata)} has ${pods} pods, not ${desiredReplicas}`];
   const ready = status?.readyReplicas ?? 0;
@@ -112,7 +112,7 @@ function checkDaemonSet({ metadata, spec, status }: DaemonSet): string[] {
 
 /** Checks that Endpoints and EndpointSlices contain exactly the ready pods of each Service. */
 function checkServices({ services: allServices, pods, endpointSlices, endpoints }: ClusterObjects): string[] {
-  const podsIn = groupBy(pods.filter(isServing), ({ metadata }) => metadata.namespace ?? '');
+  const podsByNamespace = groupBy(pods.filter(isServing), ({ metadata }) => metadata.namespace ?? '');
   const slicesOf = groupBy(
     endpointSlices,
     ({ metadata }) => `${metadata.namespace}/${metadata.labels?.[serviceLabel]}`,
@@ -122,7 +122,7 @@ function checkServices({ services: allServices, pods, endpointSlices, endpoints 
     const selector = spec?.selector;
     const hasSelector = selector !== undefined && Object.keys(selector).length > 0;
     if (!hasSelector || spec?.publishNotReadyAddresses === true || spec?.type === 'ExternalName') return [];
-    const selectedPods = (podsIn.get(metadata.namespace ?? '') ?? []).filter((pod) =>
+    const selectedPods = (podsByNamespace.get(metadata.namespace ?? '') ?? []).filter((pod) =>
       matchesSelector({ matchLabels: selector }, pod.metadata.labels),
     );
     const slices = slicesOf.get(nameOf(metadata)) ?? [];

@@ -16,7 +16,7 @@ import { FailureLog } from '../report/failure-log.js';
 import { fetchFaultIncident } from '../report/fault-incident.js';
 import { GapLog } from '../report/gap-log.js';
 import { OperationLog } from '../report/operation-log.js';
-import { RaftLog } from '../report/raft-log.js';
+import { LeaderHistory } from '../report/raft-log.js';
 import { RaftPoller } from '../report/raft-poller.js';
 import { ReadinessLog } from '../report/readiness-log.js';
 import { ControllersVerdict } from './controllers-verdict.js';
@@ -82,12 +82,12 @@ export class LiveVerdict {
   #measurements: Measurements = emptyMeasurements();
   #checkers: RunningCheckers | undefined;
   #lastReport: VerdictReport = offReport;
-  #polling: Timer | undefined;
+  #pollTimer: Timer | undefined;
   readonly #activeFaultIds = new Set<string>();
   /** Monotonic time of the last injection or healing. */
   #faultChangedAtMs = Number.NEGATIVE_INFINITY;
   /** Number of reports that are being made. */
-  #reporting = 0;
+  #pendingReports = 0;
   #closed = false;
 
   constructor(dependencies: LiveVerdictDependencies) {
@@ -100,8 +100,8 @@ export class LiveVerdict {
     this.#poller = new RaftPoller(dependencies.context, dependencies.tls, this.#members);
   }
 
-  get raft(): RaftLog {
-    return this.#measurements.raft;
+  get raft(): LeaderHistory {
+    return this.#measurements.leaderHistory;
   }
 
   /** Returns whether a write that started after the monotonic time `ms` has been acknowledged. */
@@ -114,7 +114,7 @@ export class LiveVerdict {
     if (this.#checkers !== undefined) return this.status();
     const { context, tls, components } = this.#dependencies;
     const { world, telemetry } = context;
-    this.#measurements = { ...emptyMeasurements(), raft: this.#measurements.raft };
+    this.#measurements = { ...emptyMeasurements(), leaderHistory: this.#measurements.leaderHistory };
     const { operations, watches, readiness, failures } = this.#measurements;
     const store = new StoreVerdict({
       world,
@@ -137,7 +137,7 @@ export class LiveVerdict {
       nodeAddresses: () => controllers.readyNodeAddresses(Object.keys(currentValueOf(components))),
       getService: (key) => controllers.getService(key),
       // While no watch works, the known endpoints may be stale.
-      readyEndpoints: (key) => (watches.hasOpenGap() ? 0 : controllers.readyEndpoints(key)),
+      countReadyEndpoints: (key) => (watches.hasOpenGap() ? 0 : controllers.countReadyEndpoints(key)),
       missingKinds: () => this.#missingKinds(kindsForServices),
     });
     const watch = new WatchVerdict({
@@ -153,7 +153,7 @@ export class LiveVerdict {
     const starting = Promise.all([store.start(), services.start().then(() => watch.start())]);
     const sinceMs = Math.round(world.clock.nowMs());
     this.#checkers = { store, watch, controllers, services, transport, sinceMs, starting };
-    this.#poll();
+    this.#schedulePoll();
     return this.status();
   }
 
@@ -168,7 +168,7 @@ export class LiveVerdict {
     await Promise.all([store.stop(), watch.stop(), servicesStopped, starting]);
     // Keep the controllers' earlier state: the deletion of the verdict's own objects would show them as not
     // converged.
-    const report = { ...this.#reportOf(checkers), controllers: reportBeforeStop.controllers };
+    const report = { ...this.#buildReport(checkers), controllers: reportBeforeStop.controllers };
     controllers.stop();
     await transport.close();
     const state = isViolated(report) ? 'violated' : reportBeforeStop.state;
@@ -177,7 +177,7 @@ export class LiveVerdict {
   }
 
   status(): VerdictReport {
-    return this.#checkers === undefined ? this.#lastReport : this.#reportOf(this.#checkers);
+    return this.#checkers === undefined ? this.#lastReport : this.#buildReport(this.#checkers);
   }
 
   /** Reports the current state and every change, at most twice a second, until the signal aborts. */
@@ -194,7 +194,7 @@ export class LiveVerdict {
 
   /** Must be called before a fault begins, because its report names the leader from before the fault. */
   async beforeFault(): Promise<void> {
-    if (this.#polling === undefined) await this.#sample();
+    if (this.#pollTimer === undefined) await this.#sample();
   }
 
   /** Must be called whenever a fault changes. */
@@ -204,7 +204,7 @@ export class LiveVerdict {
     if (isActive) this.#activeFaultIds.add(id);
     else this.#activeFaultIds.delete(id);
     this.#faultChangedAtMs = this.#dependencies.context.world.clock.monotonicMs();
-    this.#poll();
+    this.#schedulePoll();
   }
 
   /**
@@ -212,12 +212,12 @@ export class LiveVerdict {
    * operations have been checked, for at most `recoveryMaxMs`.
    */
   async report(record: FinishedFault): Promise<FailoverReport> {
-    this.#reporting += 1;
-    this.#poll();
+    this.#pendingReports += 1;
+    this.#schedulePoll();
     try {
       return await this.#measureEffects(record);
     } finally {
-      this.#reporting -= 1;
+      this.#pendingReports -= 1;
     }
   }
 
@@ -251,14 +251,14 @@ export class LiveVerdict {
 
   async close(): Promise<void> {
     this.#closed = true;
-    this.#polling?.cancel();
+    this.#pollTimer?.cancel();
     await this.stop();
     await this.#poller.close();
   }
 
   #hasRecovered(fromMs: number, healedMs: number, desiredPods: ReadonlyMap<string, number>): boolean {
-    const { raft, watches, readiness } = this.#measurements;
-    if (raft.leader === undefined) return false;
+    const { leaderHistory, watches, readiness } = this.#measurements;
+    if (leaderHistory.leader === undefined) return false;
     if (this.#checkers === undefined) return true;
     const arePodsRecovered = readiness
       .findLosses(fromMs, desiredPods)
@@ -266,7 +266,7 @@ export class LiveVerdict {
     return this.wroteAfter(healedMs) && !watches.hasOpenGap() && arePodsRecovered;
   }
 
-  #reportOf({ store, watch, controllers, services, sinceMs }: RunningCheckers): VerdictReport {
+  #buildReport({ store, watch, controllers, services, sinceMs }: RunningCheckers): VerdictReport {
     const storeStatus = store.status();
     const { finding } = storeStatus;
     const counterexample =
@@ -277,7 +277,7 @@ export class LiveVerdict {
               property: finding.property,
               message: finding.message,
               story: finding.story,
-              ...(finding.page === undefined ? {} : { html: finding.page(['Found by the live verdict']) }),
+              ...(finding.renderHtml === undefined ? {} : { html: finding.renderHtml(['Found by the live verdict']) }),
             },
           };
     const { watches, events, gaps, duplicates, backwards, example } = watch.status();
@@ -303,8 +303,8 @@ export class LiveVerdict {
   }
 
   #missingKinds(kinds: readonly TargetKind[]): TargetKind[] {
-    const present = Object.keys(currentValueOf(this.#dependencies.components)).map(kindOf);
-    return kinds.filter((kind) => !present.includes(kind));
+    const presentKinds = Object.keys(currentValueOf(this.#dependencies.components)).map(kindOf);
+    return kinds.filter((kind) => !presentKinds.includes(kind));
   }
 
   #computeState(report: VerdictReport, isUndecided: boolean, isServiceHealthy: boolean): VerdictState {
@@ -327,27 +327,27 @@ export class LiveVerdict {
    * Polls the Raft state of the etcd members while the verdict runs. Also polls during and shortly after
    * faults, because fault reports name the leaders.
    */
-  #poll(): void {
-    if (this.#polling !== undefined || this.#closed) return;
+  #schedulePoll(): void {
+    if (this.#pollTimer !== undefined || this.#closed) return;
     const { clock, timers } = this.#dependencies.context.world;
     const isNearFault = this.#activeFaultIds.size > 0 || clock.monotonicMs() - this.#faultChangedAtMs < fastPollingWindowMs;
-    if (!isNearFault && this.#checkers === undefined && this.#reporting === 0) return;
+    if (!isNearFault && this.#checkers === undefined && this.#pendingReports === 0) return;
     const sample = async () => {
       try {
         await this.#sample();
       } finally {
-        this.#polling = undefined;
-        this.#poll();
+        this.#pollTimer = undefined;
+        this.#schedulePoll();
       }
     };
-    this.#polling = timers.setTimeout(() => void sample(), isNearFault ? raftPollMs.duringFault : raftPollMs.well);
+    this.#pollTimer = timers.setTimeout(() => void sample(), isNearFault ? raftPollMs.duringFault : raftPollMs.well);
   }
 
   async #sample(): Promise<void> {
     const { clock } = this.#dependencies.context.world;
     const atMs = clock.monotonicMs();
     const members = await this.#poller.poll();
-    this.#measurements.raft.add(atMs, members, this.#poller.memberCount);
+    this.#measurements.leaderHistory.add(atMs, members, this.#poller.memberCount);
   }
 }
 
@@ -369,7 +369,7 @@ function indexByComponent(addresses: readonly Address[], components: AddressesBy
 function emptyMeasurements(): Measurements {
   return {
     operations: new OperationLog(),
-    raft: new RaftLog(),
+    leaderHistory: new LeaderHistory(),
     watches: new GapLog(),
     readiness: new ReadinessLog(),
     failures: new FailureLog(),

@@ -37,7 +37,7 @@ export interface ServiceVerdictDependencies {
   readonly nodeAddresses: () => readonly string[];
   readonly getService: (key: string) => Service | undefined;
   /** Number of the Service's ready endpoints according to the API, or 0 if the API cannot be read. */
-  readonly readyEndpoints: (key: string) => number;
+  readonly countReadyEndpoints: (key: string) => number;
   /** The kinds of components that the Service needs and the cluster does not have. Default: none. */
   readonly missingKinds?: () => readonly string[];
 }
@@ -175,7 +175,7 @@ export class ServiceVerdict {
     if (!this.#hasEverSucceeded) return;
     this.#requestCount += 1;
     if (failure === undefined) return this.#outage.succeeded();
-    const readyEndpoints = this.#dependencies.readyEndpoints(`${this.#dependencies.namespace}/${appName}`);
+    const readyEndpoints = this.#dependencies.countReadyEndpoints(`${this.#dependencies.namespace}/${appName}`);
     this.#outage.recordFailure({ atMs, nowMs: world.clock.monotonicMs(), readyEndpoints });
     this.#failedCount += 1;
     this.#lastFailure = failure;

@@ -9,7 +9,7 @@ import {
   workloadDefault,
 } from '@kubelab/checker';
 import { prefixEnd, type Store, StoreError } from '@kubelab/store';
-import { currentValueOf, PerEntry } from '@kubelab/wire';
+import { currentValueOf, ResourceMap } from '@kubelab/wire';
 import type { Address, Timer, World } from '@kubelab/world';
 import type { Addresses } from '../component-calls.js';
 import { type OperationLog, writeOutcomes } from '../report/operation-log.js';
@@ -86,7 +86,7 @@ interface Window {
  */
 export class StoreVerdict {
   readonly #dependencies: StoreVerdictDependencies;
-  readonly #root: string;
+  readonly #rootPrefix: string;
   readonly #stores: Store[] = [];
   readonly #stopping = new AbortController();
   #window: Window | undefined;
@@ -116,7 +116,7 @@ export class StoreVerdict {
 
   constructor(dependencies: StoreVerdictDependencies) {
     this.#dependencies = dependencies;
-    this.#root = `/kubelab-verdict/${dependencies.world.random.id(8)}/`;
+    this.#rootPrefix = `/kubelab-verdict/${dependencies.world.random.id(8)}/`;
   }
 
   /** Resolves after the first response of the store. The clients then run until stop(). */
@@ -126,13 +126,13 @@ export class StoreVerdict {
     this.#maintenanceStore = maintenanceStore;
     this.#watchStores = [this.#connectStore(), this.#connectStore()];
     this.#checkedToMs = world.clock.nowMs();
-    const revision = await this.#revision(maintenanceStore);
+    const revision = await this.#readRevision(maintenanceStore);
     if (revision === undefined || this.#stopping.signal.aborted) return;
     this.#window = this.#openWindow(1, revision + 1);
     for (let index = 0; index < clients; index += 1) this.#startClient(`client-${index}`);
     // One client for each member, to catch stale responses: such a client keeps querying a partitioned leader
     // after the other members have elected a new leader.
-    this.#memberClients = new PerEntry(members, (member, address) => {
+    this.#memberClients = new ResourceMap(members, (member, address) => {
       const uses = (this.#nameUseCounts.get(member) ?? 0) + 1;
       this.#nameUseCounts.set(member, uses);
       return this.#startClient(`client-of-${member}${uses > 1 ? `-${uses}` : ''}`, address);
@@ -150,7 +150,7 @@ export class StoreVerdict {
     this.#window = undefined;
     if (lastWindow !== undefined) this.#closeWindow(lastWindow);
     await this.#checkQueue;
-    await this.#remove(this.#root);
+    await this.#deletePrefix(this.#rootPrefix);
     await Promise.all(this.#stores.map((store) => store.close()));
   }
 
@@ -180,10 +180,10 @@ export class StoreVerdict {
     return [...this.#closingWindows, ...(this.#window === undefined ? [] : [this.#window])];
   }
 
-  async #revision(store: Store): Promise<number | undefined> {
+  async #readRevision(store: Store): Promise<number | undefined> {
     while (!this.#stopping.signal.aborted) {
       try {
-        const key = encoder.encode(this.#root);
+        const key = encoder.encode(this.#rootPrefix);
         return (await store.range({ key, countOnly: true }, { deadlineMs })).header.revision;
       } catch (error) {
         if (!(error instanceof StoreError)) throw error;
@@ -195,7 +195,7 @@ export class StoreVerdict {
 
   #openWindow(number: number, startRevision: number): Window {
     const { world } = this.#dependencies;
-    const prefix = `${this.#root}${String(number).padStart(8, '0')}/`;
+    const prefix = `${this.#rootPrefix}${String(number).padStart(8, '0')}/`;
     const recorder = new Recorder();
     // The apiservers may compact the store at any time, so any revision may be compacted.
     recorder.compactedTo = Number.POSITIVE_INFINITY;
@@ -297,9 +297,9 @@ export class StoreVerdict {
     this.#undecided = [...this.#undecided, ...undecided].slice(-undecidedMax);
     // Keep the first finding that has an HTML visualization of its counterexample. Until then, keep the
     // latest.
-    if (this.#finding === undefined || this.#finding.page === undefined)
+    if (this.#finding === undefined || this.#finding.renderHtml === undefined)
       this.#finding = finding ?? this.#finding;
-    await this.#remove(window.prefix);
+    await this.#deletePrefix(window.prefix);
   }
 
   /**
@@ -325,7 +325,7 @@ export class StoreVerdict {
   }
 
   /** Ignores errors of the store: stop() removes the keys that are left over. */
-  async #remove(prefix: string): Promise<void> {
+  async #deletePrefix(prefix: string): Promise<void> {
     const key = encoder.encode(prefix);
     const success = [{ type: 'deleteRange' as const, key, rangeEnd: prefixEnd(key) }];
     try {

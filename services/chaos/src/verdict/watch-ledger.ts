@@ -30,7 +30,7 @@ interface StoredEvent {
   readonly seenBy: Set<string>;
 }
 
-interface Position {
+interface WatchPosition {
   /** The watch must report all events after this version. */
   startVersion: number;
   /** The version of the last event. */
@@ -56,7 +56,7 @@ const settleEvery = 50;
  */
 export class WatchLedger {
   readonly #eventsByVersion = new Map<number, StoredEvent>();
-  readonly #positions = new Map<string, Position>();
+  readonly #positions = new Map<string, WatchPosition>();
   /** All versions up to this one have been checked and discarded. */
   #settledTo = 0;
   #eventCount = 0;
@@ -111,7 +111,7 @@ export class WatchLedger {
       position.completeTo = Math.max(position.completeTo, resourceVersion);
       return;
     }
-    const storedEvent = this.#register(event, watch);
+    const storedEvent = this.#storeEvent(event, watch);
     if (storedEvent.seenBy.has(watch) || resourceVersion === position.lastVersion) {
       this.#duplicateCount += 1;
       this.#recordProblem(`${delivery} twice`);
@@ -142,7 +142,7 @@ export class WatchLedger {
   }
 
   wrote(write: AcknowledgedWrite): void {
-    if (write.resourceVersion > this.#settledTo) this.#register(write, 'its writer');
+    if (write.resourceVersion > this.#settledTo) this.#storeEvent(write, 'its writer');
   }
 
   /** Checks the most recent events too. Call this after all watches have stopped. */
@@ -161,7 +161,7 @@ export class WatchLedger {
     };
   }
 
-  #register(event: SeenEvent, source: string): StoredEvent {
+  #storeEvent(event: SeenEvent, source: string): StoredEvent {
     const storedEvent = this.#eventsByVersion.get(event.resourceVersion);
     if (storedEvent !== undefined) return storedEvent;
     const newEvent: StoredEvent = { event, source, seenBy: new Set() };
@@ -190,7 +190,7 @@ export class WatchLedger {
 
   #checkDelivered(
     watch: string,
-    { startVersion, completeTo }: Position,
+    { startVersion, completeTo }: WatchPosition,
     { event, source, seenBy }: StoredEvent,
   ): void {
     if (event.resourceVersion <= startVersion || seenBy.has(watch)) return;

@@ -1,7 +1,7 @@
 import { ApiError, type ConfigMap, configMapKind } from '@kubelab/api';
 import type { ApiTransport } from '@kubelab/client';
 import { Client, isConflict, isNotFound, type TracedEvent } from '@kubelab/client';
-import { PerEntry } from '@kubelab/wire';
+import { ResourceMap } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import type { Addresses } from '../component-calls.js';
 import type { GapLog } from '../report/gap-log.js';
@@ -55,7 +55,7 @@ export class WatchVerdict {
   readonly #ledger = new WatchLedger();
   readonly #stopping = new AbortController();
   readonly #tasks = new Set<Promise<unknown>>();
-  #apiserverWatches: PerEntry<Address, { stop(): void; end(): void }> | undefined;
+  #apiserverWatches: ResourceMap<Address, { stop(): void; end(): void }> | undefined;
   /** Monotonic time of the last event, by watch. */
   readonly #lastEventAtMs = new Map<string, number>();
 
@@ -70,7 +70,7 @@ export class WatchVerdict {
     const client = new Client(transport);
     this.#tasks.add(this.#runWriter());
     this.#tasks.add(this.#watch({ name: 'watch of all apiservers', client, signal, isMeasured: true }));
-    this.#apiserverWatches = new PerEntry(apiservers, (name, address) => this.#watchThrough(name, address));
+    this.#apiserverWatches = new ResourceMap(apiservers, (name, address) => this.#watchThrough(name, address));
   }
 
   #watchThrough(apiserver: string, address: Address): { stop(): void; end(): void } {
@@ -116,16 +116,16 @@ export class WatchVerdict {
       const name = `watched-${world.random.int(objectCount)}`;
       try {
         if (turn % writesPerDelete === 0) await configMaps.delete({ namespace, name }, {}, { signal });
-        else await this.#put(configMaps, name, `${turn}`);
+        else await this.#upsertConfigMap(configMaps, name, `${turn}`);
       } catch (error) {
         // A failed write is ignored. If it was applied, the watches report it and are compared.
         if (!(error instanceof ApiError)) throw error;
       }
-      await pause(world, writeEveryMs, signal);
+      await sleepUnlessAborted(world, writeEveryMs, signal);
     }
   }
 
-  async #put(configMaps: ReturnType<typeof configMapsOf>, name: string, content: string): Promise<void> {
+  async #upsertConfigMap(configMaps: ReturnType<typeof configMapsOf>, name: string, content: string): Promise<void> {
     const { namespace } = this.#dependencies;
     const { signal } = this.#stopping;
     const data = { content };
@@ -176,7 +176,7 @@ export class WatchVerdict {
         // The watch's history was compacted. After its restart it must report only later events.
         if (error.code === 410) startVersion = undefined;
         recordInterruption();
-        await pause(world, retryMs, signal);
+        await sleepUnlessAborted(world, retryMs, signal);
       }
     }
   }
@@ -232,7 +232,7 @@ function versionOf({ metadata }: ConfigMap): number {
 }
 
 /** Returns early and without an error if the signal aborts. */
-async function pause(world: World, ms: number, signal: AbortSignal): Promise<void> {
+async function sleepUnlessAborted(world: World, ms: number, signal: AbortSignal): Promise<void> {
   try {
     await world.timers.sleep(ms, signal);
   } catch (error) {

@@ -20,7 +20,7 @@ import {
   ensureNodePorts,
   type IngressNodePorts,
   ingressServiceKey,
-  publishServer,
+  ensureIngressService,
   type ServerAddress,
   displayedPortsOf,
   withdrawServer,
@@ -101,15 +101,15 @@ class IngressReconciler {
       this.#activeProxy ??= await this.#startProxy();
       if (this.#activeProxy === undefined) return;
       this.#activeProxy.front.serve(served);
-      this.#reportSecrets(this.#activeProxy.front, served, callContext);
-      await publishServer(client, service, this.#activeProxy.address, callContext);
+      this.#reportMissingSecrets(this.#activeProxy.front, served, callContext);
+      await ensureIngressService(client, service, this.#activeProxy.address, callContext);
       if (service !== undefined) await this.#ensureNodePorts(service, callContext);
     }
     for (const ingress of ingresses) {
-      const published = ingress.status?.loadBalancer?.ingress ?? [];
+      const publishedAddresses = ingress.status?.loadBalancer?.ingress ?? [];
       // An Ingress that changed to another class must not keep this address.
       const isStale =
-        address !== undefined && published.length > 0 && published.every(({ ip }) => ip === address);
+        address !== undefined && publishedAddresses.length > 0 && publishedAddresses.every(({ ip }) => ip === address);
       if (served.includes(ingress)) await this.#publishAddress(ingress, address, callContext);
       else if (isStale) await this.#publishAddress(ingress, undefined, callContext);
     }
@@ -121,7 +121,7 @@ class IngressReconciler {
     this.#options.serving?.(false);
   }
 
-  #reportSecrets(front: IngressFront, ingresses: readonly Ingress[], { trace }: CallContext): void {
+  #reportMissingSecrets(front: IngressFront, ingresses: readonly Ingress[], { trace }: CallContext): void {
     const missingSecretKeys = new Set<string>();
     for (const ingress of ingresses) {
       for (const name of front.missingSecrets(ingress)) {
@@ -175,10 +175,10 @@ class IngressReconciler {
     const patch = { metadata: { resourceVersion }, status: { loadBalancer: { ingress: desiredAddresses } } };
     const target = { namespace, name, subresource: 'status' };
     await this.#context.client.for<Ingress>(ingressKind).patch(target, 'merge', patch, callContext);
-    if (address !== undefined) await this.#reportPorts(ingress, callContext);
+    if (address !== undefined) await this.#reportUnservedPorts(ingress, callContext);
   }
 
-  async #reportPorts(ingress: Ingress, { trace }: CallContext): Promise<void> {
+  async #reportUnservedPorts(ingress: Ingress, { trace }: CallContext): Promise<void> {
     const { cloud, events } = this.#context;
     for (const { port, alternative } of displayedPortsOf(ingress)) {
       const unservedReason = await cloud.loadBalancers?.portUnavailableReason?.(port);

@@ -59,10 +59,10 @@ async function reconcile(
     isUninitialized(node) && addresses !== undefined
       ? await client.patch({ name, subresource: 'status' }, 'merge', { status: { addresses } }, callContext)
       : node;
-  await client.patch({ name }, 'merge', patchFor(latestNode, metadata), callContext);
+  await client.patch({ name }, 'merge', buildNodePatch(latestNode, metadata), callContext);
 }
 
-function patchFor(node: Node, metadata: InstanceMetadata): object {
+function buildNodePatch(node: Node, metadata: InstanceMetadata): object {
   const { resourceVersion } = node.metadata;
   const providerID = providerIdOf(node) === '' ? metadata.providerId : providerIdOf(node);
   if (!isUninitialized(node)) return { metadata: { resourceVersion }, spec: { providerID } };

@@ -36,7 +36,7 @@ export const serviceController: CloudController = {
       changed: (service, oldObject, trace) => {
         const isManaged = wantsBalancer(service) || hasFinalizer(service);
         // Called for its side effect: the provider reserves the addresses that the Service already has.
-        if (isManaged && oldObject === undefined) balancers?.recognizes(service);
+        if (isManaged && oldObject === undefined) balancers?.ownsAddresses(service);
         if (!isManaged) return;
         if (oldObject !== undefined && !deepEqual(oldObject.spec, service.spec)) editedKeys.add(keyOf(service));
         queue.add(keyOf(service), trace);
@@ -63,8 +63,8 @@ export const serviceController: CloudController = {
       if (service === undefined || balancers === undefined) return undefined;
       const isEdited = editedKeys.delete(key);
       const reconciler = new LoadBalancerReconciler(context, balancers, service, callContext);
-      const problem = await reconciler.reconcile(usableNodes(), isEdited);
-      if (problem === undefined) {
+      const cloudError = await reconciler.reconcile(usableNodes(), isEdited);
+      if (cloudError === undefined) {
         failureCounts.delete(key);
         return undefined;
       }
@@ -92,13 +92,13 @@ class LoadBalancerReconciler {
   /** Returns the cloud provider's error if the reconciliation must be retried. */
   async reconcile(nodes: readonly Node[], isEdited: boolean): Promise<CloudError | undefined> {
     const service = this.#service;
-    const published = service.status?.loadBalancer?.ingress ?? [];
-    const hasOtherController = published.length > 0 && !this.#balancers.recognizes(service);
+    const publishedAddresses = service.status?.loadBalancer?.ingress ?? [];
+    const hasOtherController = publishedAddresses.length > 0 && !this.#balancers.ownsAddresses(service);
     if (!wantsBalancer(service) || hasOtherController) {
-      if (hasFinalizer(service)) await this.#remove(hasOtherController);
+      if (hasFinalizer(service)) await this.#removeBalancer(hasOtherController);
       return undefined;
     }
-    if (published.length === 0 && nodes.length === 0) {
+    if (publishedAddresses.length === 0 && nodes.length === 0) {
       this.#recordEvent(
         'Warning',
         'UnAvailableLoadBalancer',
@@ -106,11 +106,11 @@ class LoadBalancerReconciler {
       );
       return undefined;
     }
-    const needsEvent = isEdited || published.length === 0;
+    const needsEvent = isEdited || publishedAddresses.length === 0;
     if (needsEvent) this.#recordEvent('Normal', 'EnsuringLoadBalancer', 'Ensuring load balancer');
     try {
       const ingress = await this.#balancers.ensure(service, nodes);
-      if (!deepEqual(ingress, published) || !hasFinalizer(service)) await this.#publish(ingress);
+      if (!deepEqual(ingress, publishedAddresses) || !hasFinalizer(service)) await this.#publishAddresses(ingress);
     } catch (error) {
       if (!(error instanceof CloudError)) throw error;
       const message = `Error syncing load balancer: failed to ensure load balancer: ${error.message}`;
@@ -125,18 +125,18 @@ class LoadBalancerReconciler {
    * Writes the finalizer and the address together, so that a Service with an address cannot be deleted
    * without cleanup.
    */
-  #publish(ingress: readonly LoadBalancerIngress[]): Promise<Service> {
+  #publishAddresses(ingress: readonly LoadBalancerIngress[]): Promise<Service> {
     const { finalizers = [] } = this.#service.metadata;
     const otherFinalizers = finalizers.filter((entry) => entry !== finalizer);
-    return this.#patch([...otherFinalizers, finalizer], { loadBalancer: { ingress } });
+    return this.#patchStatus([...otherFinalizers, finalizer], { loadBalancer: { ingress } });
   }
 
-  async #remove(hasOtherController: boolean): Promise<void> {
+  async #removeBalancer(hasOtherController: boolean): Promise<void> {
     this.#recordEvent('Normal', 'DeletingLoadBalancer', 'Deleting load balancer');
     await this.#balancers.ensureDeleted(this.#service);
     const { finalizers = [] } = this.#service.metadata;
     const otherFinalizers = finalizers.filter((entry) => entry !== finalizer);
-    await this.#patch(otherFinalizers, hasOtherController ? undefined : { loadBalancer: null });
+    await this.#patchStatus(otherFinalizers, hasOtherController ? undefined : { loadBalancer: null });
     this.#recordEvent('Normal', 'DeletedLoadBalancer', 'Deleted load balancer');
   }
 
@@ -144,7 +144,7 @@ class LoadBalancerReconciler {
    * Rejects with a conflict if the Service has changed since it was read. The informer's next event then
    * triggers a retry.
    */
-  #patch(finalizers: readonly string[], status: object | undefined): Promise<Service> {
+  #patchStatus(finalizers: readonly string[], status: object | undefined): Promise<Service> {
     const { namespace, name, resourceVersion } = this.#service.metadata;
     const target = { namespace, name, subresource: 'status' };
     const patch = { metadata: { resourceVersion, finalizers }, ...(status === undefined ? {} : { status }) };

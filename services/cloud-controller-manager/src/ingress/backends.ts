@@ -28,7 +28,7 @@ export interface Route {
    */
   readonly deniedBackend?: Backend | undefined;
   /** Describes the verdict of the NetworkPolicies. */
-  readonly policyFor?: (backend: Backend) => string;
+  readonly describePolicy?: (backend: Backend) => string;
 }
 
 /**

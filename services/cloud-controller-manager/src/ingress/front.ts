@@ -17,7 +17,7 @@ import { waitForAbort } from '@kubelab/world';
 import { type Backend, resolveBackends, type Route } from './backends.js';
 import { type Certificate, selectCertificate, collectCertificates } from './certificates.js';
 import { type CheckedNodes, NodeChecks } from './node-checks.js';
-import { PacedSlices } from './paced-slices.js';
+import { DelayedSlices } from './paced-slices.js';
 import { RequestReports } from './request-report.adapter.js';
 import { RouteTable } from './routes.js';
 import { IngressServer } from './server.adapter.js';
@@ -44,7 +44,7 @@ export class IngressFront {
   readonly #reports: RequestReports;
   readonly #server: IngressServer;
   readonly #slices: Informer<EndpointSlice>;
-  readonly #slicesByService: PacedSlices;
+  readonly #slicesByService: DelayedSlices;
   readonly #secrets: Informer<Secret>;
   readonly #policies: PolicyFeed;
   readonly #nodeChecks: NodeChecks | undefined;
@@ -59,7 +59,7 @@ export class IngressFront {
     this.#context = context;
     this.#options = options;
     this.#slices = context.informer<EndpointSlice>(endpointSliceKind);
-    this.#slicesByService = new PacedSlices(world, this.#slices);
+    this.#slicesByService = new DelayedSlices(world, this.#slices);
     const fieldSelector = 'type=kubernetes.io/tls';
     this.#secrets = new Informer<Secret>(client, secretKind, { world, log, fieldSelector });
     const invalidateCertificates = () => {
@@ -83,7 +83,7 @@ export class IngressFront {
       host: options.host,
       defaultCertificate: options.certificate,
       whenRoutesReady: nodeChecks && ((then) => nodeChecks.whenHealthKnown(then)),
-      route: (host, path) => this.#route(host, path),
+      findRoute: (host, path) => this.#findRoute(host, path),
       findCertificate: (host) => this.#findCertificate(host),
       reports: this.#reports,
       isStrict: world.isStrict,
@@ -139,21 +139,21 @@ export class IngressFront {
     this.#context.release(endpointSliceKind);
   }
 
-  #route(host: string, path: string): Route | undefined {
+  #findRoute(host: string, path: string): Route | undefined {
     const target = this.#routes.find(host, path);
     if (target === undefined) return undefined;
     const key = `${target.namespace}/${target.service}`;
     const service = this.#context.informer<Service>(serviceKind).get(key);
     const allBackends = resolveBackends(service, this.#slicesByService.get(key), target.port);
-    const permitted = allBackends.filter((backend) => this.#policyVerdictFor(backend)?.allowed ?? true);
-    const backends = this.#nodeChecks?.usable(permitted) ?? permitted;
+    const allowedBackends = allBackends.filter((backend) => this.#evaluatePolicies(backend)?.allowed ?? true);
+    const backends = this.#nodeChecks?.usable(allowedBackends) ?? allowedBackends;
     return {
       service: key,
       ingress: target.ingress,
       rule: target.rule,
       backends,
-      deniedBackend: permitted.length === 0 ? allBackends[0] : undefined,
-      policyFor: (backend) => verdictText(this.#policyVerdictFor(backend)),
+      deniedBackend: allowedBackends.length === 0 ? allBackends[0] : undefined,
+      describePolicy: (backend) => verdictText(this.#evaluatePolicies(backend)),
     };
   }
 
@@ -161,7 +161,7 @@ export class IngressFront {
    * Applies NetworkPolicies. kube-proxy cannot do that for these connections: they come from a node's
    * address, and a node may always reach its pods.
    */
-  #policyVerdictFor({ host, port }: Backend): Verdict | undefined {
+  #evaluatePolicies({ host, port }: Backend): Verdict | undefined {
     const policyIndex = this.#policies.currentIndex();
     return (
       policyIndex &&

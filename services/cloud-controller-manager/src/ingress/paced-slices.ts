@@ -11,7 +11,7 @@ const serviceOf = ({ metadata }: EndpointSlice): string =>
  * Gives the Ingress controller the EndpointSlices of each Service. If an endpoint propagation delay is
  * simulated, changes become visible after the same delay as in kube-proxy.
  */
-export class PacedSlices {
+export class DelayedSlices {
   readonly #slices: Informer<EndpointSlice>;
   readonly #slicesByService: Index<EndpointSlice>;
   readonly #pacer: EndpointSyncLimiter | undefined;

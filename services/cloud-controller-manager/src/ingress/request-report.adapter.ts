@@ -29,7 +29,7 @@ export class RequestReports {
   readonly #counter: ConnectionCounter;
   readonly #hops: HopRecorder;
   /** The bytes that were read from each keep-alive socket before its current request. */
-  readonly #readBefore = new WeakMap<Socket, number>();
+  readonly #bytesReadBefore = new WeakMap<Socket, number>();
 
   constructor(timers: Timers, telemetry: Telemetry) {
     this.#telemetry = telemetry;
@@ -61,7 +61,7 @@ export class RequestReports {
     };
     const recordAttempt = (backend: Backend, result: 'connected' | 'refused' | 'timeout' | 'denied') => {
       if (trace === undefined) return;
-      trace.policy = route?.policyFor?.(backend);
+      trace.policy = route?.describePolicy?.(backend);
       trace.tried(backend, result);
     };
     return {
@@ -75,9 +75,9 @@ export class RequestReports {
         recordOutcome(route?.deniedBackend === undefined ? 'failed' : 'denied', status);
       },
       responseClosed: (isComplete) => {
-        trace?.countBytes('sent', socket.bytesRead - (this.#readBefore.get(socket) ?? 0));
+        trace?.countBytes('sent', socket.bytesRead - (this.#bytesReadBefore.get(socket) ?? 0));
         trace?.countBytes('received', socket.bytesWritten - writtenBefore);
-        this.#readBefore.set(socket, socket.bytesRead);
+        this.#bytesReadBefore.set(socket, socket.bytesRead);
         if (outcome === undefined) trace?.end('reset', 'the client left before a pod answered');
         else if (outcome !== 'succeeded') trace?.giveUp(route ? undefined : 'no rule of an Ingress matches');
         else if (isComplete) trace?.end('ok');

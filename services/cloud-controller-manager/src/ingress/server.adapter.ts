@@ -41,7 +41,7 @@ export interface IngressServerOptions {
   /** Runs the callback as soon as `route` has current data. By default, the callback runs immediately. */
   readonly whenRoutesReady?: ((then: () => void) => void) | undefined;
   /** Returns undefined if no rule matches. */
-  readonly route: (host: string, path: string) => Route | undefined;
+  readonly findRoute: (host: string, path: string) => Route | undefined;
   /** Selects the certificate for the client's SNI name. Returns undefined to use the default certificate. */
   readonly findCertificate: (host: string) => Certificate | undefined;
   readonly reports: RequestReports;
@@ -90,7 +90,7 @@ export class IngressServer {
       ...options.defaultCertificate,
     });
     this.#servers = [createServer({ maxHeaderSize }), secure];
-    for (const server of this.#servers) this.#prepare(server);
+    for (const server of this.#servers) this.#configureServer(server);
   }
 
   /** Returns the ports. */
@@ -108,7 +108,7 @@ export class IngressServer {
     this.#agent.destroy();
   }
 
-  #prepare(server: Server): void {
+  #configureServer(server: Server): void {
     const { whenRoutesReady = (then) => then() } = this.#options;
     rejectUnreadableRequests(server);
     server.maxConnections = connectionsMax;
@@ -142,13 +142,13 @@ export class IngressServer {
   }
 
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const route = this.#route(request);
+    const route = this.#routeRequest(request);
     const errorResponse = findRoutingError(route);
     const report = this.#options.reports.start(request, route);
     response.once('close', () => report.responseClosed(response.writableFinished));
     if (route === undefined || errorResponse !== undefined) {
       report.requestRejected((errorResponse ?? notFound).code);
-      respond(response, errorResponse ?? notFound);
+      sendError(response, errorResponse ?? notFound);
       return;
     }
     // Do not retry a request with a body, because the body can be streamed only once.
@@ -168,11 +168,11 @@ export class IngressServer {
       }
     }
     report.requestRejected(badGateway.code);
-    respond(response, badGateway);
+    sendError(response, badGateway);
   }
 
   async #upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
-    const route = this.#route(request);
+    const route = this.#routeRequest(request);
     const errorResponse = findRoutingError(route);
     const [target] = route === undefined ? [] : this.#roundRobin.next(route.service, route.backends);
     const report = this.#options.reports.start(request, route);
@@ -194,7 +194,7 @@ export class IngressServer {
   }
 
   /** Finds the route, and removes the client's X-Forwarded-* headers, which could be spoofed. */
-  #route(request: IncomingMessage): Route | undefined {
+  #routeRequest(request: IncomingMessage): Route | undefined {
     for (const name of ['for', 'host', 'port', 'proto']) delete request.headers[`x-forwarded-${name}`];
     const absoluteUrlMatch = /^https?:\/\/([^/?#]*)(.*)$/i.exec(request.url ?? '');
     if (absoluteUrlMatch !== null) {
@@ -203,7 +203,7 @@ export class IngressServer {
     }
     const host = (request.headers.host ?? '').toLowerCase().replace(/:\d*$/, '').replace(/\.$/, '');
     const [path = '/'] = (request.url ?? '/').split('?');
-    return this.#options.route(host, path);
+    return this.#options.findRoute(host, path);
   }
 
   #selectCertificate(name: string, done: (error: Error | null, context?: SecureContext) => void): void {
@@ -278,7 +278,7 @@ function findRoutingError(route: Route | undefined): ErrorResponse | undefined {
   return route.backends.length === 0 ? { code: 503, text: 'Service Unavailable' } : undefined;
 }
 
-function respond(response: ServerResponse, { code, text, reason }: ErrorResponse): void {
+function sendError(response: ServerResponse, { code, text, reason }: ErrorResponse): void {
   response.writeHead(code, { 'content-type': 'text/plain; charset=utf-8' });
   response.end(reason === undefined ? `${code} ${text}\n` : `${code} ${text}: ${reason}\n`);
 }

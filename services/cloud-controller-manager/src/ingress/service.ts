@@ -16,7 +16,7 @@ const labels = { 'app.kubernetes.io/name': name, 'app.kubernetes.io/managed-by':
 export const ingressServiceKey = `${namespace}/${name}`;
 
 /** The Service's ports, each with the server behind it. 8080 and 8443 work without root. */
-const ports = [
+const servicePorts = [
   { name: 'http', port: 80, server: 'http' },
   { name: 'https', port: 443, server: 'https' },
   { name: 'http-alt', port: 8080, server: 'http' },
@@ -25,11 +25,11 @@ const ports = [
 
 /** Returns the ports that `kubectl get ingress` shows, each with its unprivileged alternative. */
 export function displayedPortsOf({ spec }: Ingress): { readonly port: number; readonly alternative: number }[] {
-  const [http, https, httpAlt, httpsAlt] = ports;
-  const plain = { port: http.port, alternative: httpAlt.port };
+  const [http, https, httpAlt, httpsAlt] = servicePorts;
+  const httpPorts = { port: http.port, alternative: httpAlt.port };
   return (spec?.tls ?? []).length === 0
-    ? [plain]
-    : [plain, { port: https.port, alternative: httpsAlt.port }];
+    ? [httpPorts]
+    : [httpPorts, { port: https.port, alternative: httpsAlt.port }];
 }
 
 export interface ServerAddress {
@@ -42,7 +42,7 @@ export interface ServerAddress {
  * Creates the Service through which clients reach the ingress controller, and points its EndpointSlice at the
  * controller's current address.
  */
-export async function publishServer(
+export async function ensureIngressService(
   client: Client,
   existingService: Service | undefined,
   server: ServerAddress,
@@ -110,7 +110,7 @@ function buildService(): Service {
     spec: {
       type: 'LoadBalancer',
       allocateLoadBalancerNodePorts: false,
-      ports: ports.map(({ name: title, port }) => ({ name: title, port, protocol: 'TCP' })),
+      ports: servicePorts.map(({ name: title, port }) => ({ name: title, port, protocol: 'TCP' })),
     },
   };
 }
@@ -130,6 +130,6 @@ function slice({ host, ...server }: ServerAddress): EndpointSlice {
     },
     addressType: 'IPv4',
     endpoints: [{ addresses: [host], conditions: { ready: true } }],
-    ports: ports.map((port) => ({ name: port.name, port: server[port.server], protocol: 'TCP' })),
+    ports: servicePorts.map((port) => ({ name: port.name, port: server[port.server], protocol: 'TCP' })),
   };
 }

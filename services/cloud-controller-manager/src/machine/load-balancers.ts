@@ -32,7 +32,7 @@ const loopbackPattern = /^127\./;
  */
 export class MachineLoadBalancers implements LoadBalancers {
   /** By IP family. */
-  readonly #pools: ReadonlyMap<string, AddressPool>;
+  readonly #poolsByFamily: ReadonlyMap<string, AddressPool>;
   readonly #tryPort: TryPort | undefined;
   /**
    * The IPv4 address whose ports were checked, by Service. The check is not repeated, because a kube-proxy
@@ -42,16 +42,16 @@ export class MachineLoadBalancers implements LoadBalancers {
 
   constructor({ range, tryPort }: MachineNetwork) {
     const pools = range.split(',').map((cidr) => new AddressPool(cidr));
-    this.#pools = new Map(pools.map((pool) => [ipFamilyOf(pool.range.split('/')[0] ?? ''), pool]));
+    this.#poolsByFamily = new Map(pools.map((pool) => [ipFamilyOf(pool.range.split('/')[0] ?? ''), pool]));
     this.#tryPort = tryPort;
   }
 
-  recognizes(service: Service): boolean {
+  ownsAddresses(service: Service): boolean {
     const serviceId = serviceIdOf(service);
     const addresses = publishedAddresses(service);
-    const poolAddresses = addresses.filter((address) => this.#poolOf(address)?.contains(address) === true);
+    const poolAddresses = addresses.filter((address) => this.#poolForAddress(address)?.contains(address) === true);
     for (const address of poolAddresses) {
-      const pool = this.#poolOf(address);
+      const pool = this.#poolForAddress(address);
       if (pool?.addressOf(serviceId) === undefined) pool?.reserve(serviceId, address);
     }
     // A loopback address outside the range also belongs to this provider: the range changes with the
@@ -61,8 +61,8 @@ export class MachineLoadBalancers implements LoadBalancers {
 
   async ensure(service: Service): Promise<readonly LoadBalancerIngress[]> {
     const serviceId = serviceIdOf(service);
-    const pools = this.#poolsFor(service);
-    for (const pool of this.#pools.values()) if (!pools.includes(pool)) pool.release(serviceId);
+    const pools = this.#poolsForService(service);
+    for (const pool of this.#poolsByFamily.values()) if (!pools.includes(pool)) pool.release(serviceId);
     const addresses = pools.map((pool) => allocateAddress(pool, service));
     // Only IPv4 can be checked: the machine lacks an IPv6 address until a kube-proxy serves it.
     const ipv4Address = addresses.find((address) => ipFamilyOf(address) === 'IPv4');
@@ -77,26 +77,26 @@ export class MachineLoadBalancers implements LoadBalancers {
   async portUnavailableReason(port: number): Promise<string | undefined> {
     // Probe the range's first address. It is never assigned, so the probe takes no port away from a
     // kube-proxy.
-    const [address] = this.#pools.get('IPv4')?.range.split('/') ?? [];
+    const [address] = this.#poolsByFamily.get('IPv4')?.range.split('/') ?? [];
     if (address === undefined) return undefined;
     const problem = await this.#tryPort?.(address, port, 'TCP');
     return problem && describePortProblem(problem, { address, port, lowestPort: port });
   }
 
   ensureDeleted(service: Service): Promise<void> {
-    for (const pool of this.#pools.values()) pool.release(serviceIdOf(service));
+    for (const pool of this.#poolsByFamily.values()) pool.release(serviceIdOf(service));
     this.#checkedAddresses.delete(serviceIdOf(service));
     return Promise.resolve();
   }
 
-  #poolOf(address: string): AddressPool | undefined {
-    return this.#pools.get(ipFamilyOf(address));
+  #poolForAddress(address: string): AddressPool | undefined {
+    return this.#poolsByFamily.get(ipFamilyOf(address));
   }
 
   /** A load balancer has the IP families of its Service. */
-  #poolsFor({ spec }: Service): readonly AddressPool[] {
-    const familyPools = (spec?.ipFamilies ?? []).flatMap((family) => this.#pools.get(family) ?? []);
-    return familyPools.length > 0 ? familyPools : [...this.#pools.values()].slice(0, 1);
+  #poolsForService({ spec }: Service): readonly AddressPool[] {
+    const familyPools = (spec?.ipFamilies ?? []).flatMap((family) => this.#poolsByFamily.get(family) ?? []);
+    return familyPools.length > 0 ? familyPools : [...this.#poolsByFamily.values()].slice(0, 1);
   }
 
   /**

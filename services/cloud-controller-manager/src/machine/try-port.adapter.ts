@@ -5,7 +5,7 @@ import { createServer } from 'node:net';
 import { text } from 'node:stream/consumers';
 import type { PortProblem, TryPort } from './load-balancers.js';
 
-const problems: Readonly<Record<string, PortProblem>> = {
+const problemsByErrorCode: Readonly<Record<string, PortProblem>> = {
   EADDRINUSE: 'inUse',
   EACCES: 'notAllowed',
   EADDRNOTAVAIL: 'noSuchAddress',
@@ -18,7 +18,7 @@ const problems: Readonly<Record<string, PortProblem>> = {
 export const tryPort: TryPort = (address, port, protocol) =>
   new Promise((resolve, reject) => {
     const onError = (error: NodeJS.ErrnoException) => {
-      const problem = problems[error.code ?? ''];
+      const problem = problemsByErrorCode[error.code ?? ''];
       if (problem === undefined) reject(error);
       else resolve(problem);
     };
@@ -50,6 +50,6 @@ export function tryPortThrough(socketPath: string): TryPort {
     const [response]: IncomingMessage[] = await once(request, 'response');
     const body = response === undefined ? '' : await text(response);
     if (response?.statusCode !== 200) throw new Error(`${socketPath} cannot try port ${port}: ${body}`);
-    return Object.values(problems).find((problem) => problem === body);
+    return Object.values(problemsByErrorCode).find((problem) => problem === body);
   };
 }

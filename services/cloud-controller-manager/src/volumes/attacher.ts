@@ -3,7 +3,7 @@ import { attachmentName, volumeAttachmentKind } from '@kubelab/api/csi-volumes';
 import { type CallContext, isNotFound, type ReconcileResult } from '@kubelab/client';
 import { GrpcError, grpcCode } from '@kubelab/wire/grpc';
 import { CloudError } from '../provider.js';
-import { toVolumeCapability, failureMessageOf, buildFinalizerPatch, retry, type VolumeContext } from './context.js';
+import { toVolumeCapability, failureMessageOf, buildFinalizerPatch, retryLater, type VolumeContext } from './context.js';
 import { volumeKind } from './kinds.js';
 
 /**
@@ -14,7 +14,7 @@ const volumeHandleAnnotation = 'kubelab.dev/volume-handle';
 /**
  * Attachments are rechecked periodically, because after a restore they may not match the disks' real state.
  */
-const recheck: ReconcileResult = { requeueAfterMs: 15_000 };
+const recheckLater: ReconcileResult = { requeueAfterMs: 15_000 };
 
 const finalizerOf = (driver: string) => `external-attacher/${driver.replaceAll(/[^a-zA-Z0-9-]/g, '-')}`;
 
@@ -30,7 +30,7 @@ export async function reconcileAttachment(
   const isTerminating = attachment.metadata.deletionTimestamp !== undefined;
   try {
     await (isTerminating ? detach : attach)(context, attachment, callContext);
-    return isTerminating ? undefined : recheck;
+    return isTerminating ? undefined : recheckLater;
   } catch (error) {
     const message = failureMessageOf(error);
     const errorField = isTerminating ? 'detachError' : 'attachError';
@@ -38,7 +38,7 @@ export async function reconcileAttachment(
     const time = timestamp(context.world.clock.nowMs());
     if (attachment.status?.[errorField]?.message !== message)
       await writeStatus(context, attachment, { ...status, [errorField]: { message, time } }, callContext);
-    return retry;
+    return retryLater;
   }
 }
 

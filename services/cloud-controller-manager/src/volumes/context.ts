@@ -12,7 +12,7 @@ export interface VolumeContext extends CloudContext {
 }
 
 /** The reconcile result that retries a failed CSI operation after a delay. */
-export const retry: ReconcileResult = { requeueAfterMs: 5_000 };
+export const retryLater: ReconcileResult = { requeueAfterMs: 5_000 };
 
 /** Returns the Event text for a refused operation. Rethrows all other errors. */
 export function failureMessageOf(error: unknown): string {
@@ -22,7 +22,7 @@ export function failureMessageOf(error: unknown): string {
 }
 
 /** Returns a function that records Events about the object. */
-export function recorderFor({ events }: CloudContext, object: KubeObject, { trace }: CallContext) {
+export function bindEventRecorder({ events }: CloudContext, object: KubeObject, { trace }: CallContext) {
   return (type: 'Normal' | 'Warning', reason: string, message: string) =>
     events.record(object, { type, reason, message, trace });
 }

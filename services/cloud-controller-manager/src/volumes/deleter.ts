@@ -2,14 +2,14 @@ import { type PersistentVolume, provisionedByAnnotation, type VolumeAttachment }
 import { volumeAttachmentKind } from '@kubelab/api/csi-volumes';
 import type { CallContext, ReconcileResult } from '@kubelab/client';
 import { detachFromStaleNodes } from './attacher.js';
-import { failureMessageOf, buildFinalizerPatch, recorderFor, retry, type VolumeContext } from './context.js';
+import { failureMessageOf, buildFinalizerPatch, bindEventRecorder, retryLater, type VolumeContext } from './context.js';
 import { volumeKind } from './kinds.js';
 
 /** Ensures that the disk is deleted even if the PV is deleted before its PVC (KEP-2644). */
 export const deletionFinalizer = 'external-provisioner.volume.kubernetes.io/finalizer';
 
 /** Implements the reclaim policy Delete: once a released PV is detached, deletes its disk and then the PV. */
-export async function reclaim(
+export async function reclaimVolume(
   context: VolumeContext,
   volume: PersistentVolume,
   callContext: CallContext,
@@ -44,8 +44,8 @@ export async function reclaim(
     await detachFromStaleNodes(context, spec.csi.volumeHandle, callContext);
     await context.csi.deleteVolume({ volumeId: spec.csi.volumeHandle });
   } catch (error) {
-    recorderFor(context, volume, callContext)('Warning', 'VolumeFailedDelete', failureMessageOf(error));
-    return retry;
+    bindEventRecorder(context, volume, callContext)('Warning', 'VolumeFailedDelete', failureMessageOf(error));
+    return retryLater;
   }
   // The watch reports the deletion as a change, and the next reconcile removes the finalizer.
   if (isTerminating) await setFinalizer(false);

@@ -7,7 +7,7 @@ import {
 } from '@kubelab/api';
 import { type CallContext, keyOf, type ReconcileResult } from '@kubelab/client';
 import { CloudError } from '../provider.js';
-import { toVolumeCapability, failureMessageOf, recorderFor, retry, type VolumeContext } from './context.js';
+import { toVolumeCapability, failureMessageOf, bindEventRecorder, retryLater, type VolumeContext } from './context.js';
 import { deletionFinalizer } from './deleter.js';
 import { claimKind, provisionerOf, storageClassKind, volumeKind } from './kinds.js';
 
@@ -15,7 +15,7 @@ import { claimKind, provisionerOf, storageClassKind, volumeKind } from './kinds.
  * Creates a disk and its PersistentVolume for a PVC, like the CSI external-provisioner. The
  * controller-manager then binds the PV to the PVC.
  */
-export async function provision(
+export async function provisionVolume(
   context: VolumeContext,
   claim: PersistentVolumeClaim,
   callContext: CallContext,
@@ -27,8 +27,8 @@ export async function provision(
   const className =
     metadata.annotations?.['volume.beta.kubernetes.io/storage-class'] ?? spec.storageClassName;
   const storageClass = context.informer<StorageClass>(storageClassKind).get(className ?? '');
-  if (storageClass === undefined) return retry;
-  const recordEvent = recorderFor(context, claim, callContext);
+  if (storageClass === undefined) return retryLater;
+  const recordEvent = bindEventRecorder(context, claim, callContext);
   recordEvent('Normal', 'Provisioning', `External provisioner is provisioning volume for claim "${keyOf(claim)}"`);
   let volumeHandle: string;
   try {
@@ -36,7 +36,7 @@ export async function provision(
   } catch (error) {
     const message = `failed to provision volume with StorageClass "${className}": ${failureMessageOf(error)}`;
     recordEvent('Warning', 'ProvisioningFailed', message);
-    return retry;
+    return retryLater;
   }
   const { reclaimPolicy = 'Delete' } = storageClass;
   const { namespace = '', uid = '' } = metadata;

@@ -5,14 +5,14 @@ import {
   quantityValue,
 } from '@kubelab/api';
 import type { CallContext, ReconcileResult } from '@kubelab/client';
-import { failureMessageOf, recorderFor, retry, type VolumeContext } from './context.js';
+import { failureMessageOf, bindEventRecorder, retryLater, type VolumeContext } from './context.js';
 import { claimKind, volumeKind } from './kinds.js';
 
 /**
  * Expands the disk of a PVC whose storage request exceeds its capacity. The provider's disks need no
  * expansion on the node.
  */
-export async function resize(
+export async function resizeVolume(
   context: VolumeContext,
   { claim, volume }: { readonly claim: PersistentVolumeClaim; readonly volume: PersistentVolume },
   callContext: CallContext,
@@ -21,7 +21,7 @@ export async function resize(
   const requestedSize = claim.spec?.resources?.requests?.storage ?? '0';
   const isBound = claim.status?.phase === 'Bound' && volume.spec?.claimRef?.uid === claim.metadata.uid;
   if (!isBound || compareQuantities(requestedSize, claim.status?.capacity?.storage ?? requestedSize) <= 0) return undefined;
-  const recordEvent = recorderFor(context, claim, callContext);
+  const recordEvent = bindEventRecorder(context, claim, callContext);
   const { name } = volume.metadata;
   const currentSize = volume.spec?.capacity?.storage ?? '0';
   const capacity = { storage: compareQuantities(requestedSize, currentSize) > 0 ? requestedSize : currentSize };
@@ -32,7 +32,7 @@ export async function resize(
   } catch (error) {
     const message = `resize volume "${name}" by resizer "${context.driver}" failed: ${failureMessageOf(error)}`;
     recordEvent('Warning', 'VolumeResizeFailed', message);
-    return retry;
+    return retryLater;
   }
   await client.for(volumeKind).patch({ name }, 'merge', { spec: { capacity } }, callContext);
   const target = { ...claim.metadata, subresource: 'status' };

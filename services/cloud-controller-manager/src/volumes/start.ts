@@ -12,10 +12,10 @@ import { waitForAbort } from '@kubelab/world';
 import type { CloudContext } from '../controller.js';
 import type { Disks } from '../provider.js';
 import { reconcileAttachment } from './attacher.js';
-import { reclaim } from './deleter.js';
+import { reclaimVolume } from './deleter.js';
 import { claimKind, provisionerOf, storageClassKind, volumeKind } from './kinds.js';
-import { provision } from './provisioner.js';
-import { resize } from './resizer.js';
+import { provisionVolume } from './provisioner.js';
+import { resizeVolume } from './resizer.js';
 
 /**
  * Starts the controllers that call a CSI driver for PVCs, PVs and VolumeAttachments. In Kubernetes, these
@@ -65,11 +65,11 @@ export async function startVolumeControllers(
     }
     if (kind === 'volume') {
       const volume = volumes.get(name);
-      return volume && reclaim(context, volume, callContext);
+      return volume && reclaimVolume(context, volume, callContext);
     }
     const claim = claims.get(name);
     if (claim === undefined || claim.metadata.deletionTimestamp !== undefined) return undefined;
     const volume = volumeOf(claim);
-    return volume === undefined ? provision(context, claim, callContext) : resize(context, { claim, volume }, callContext);
+    return volume === undefined ? provisionVolume(context, claim, callContext) : resizeVolume(context, { claim, volume }, callContext);
   };
 }

@@ -1,7 +1,7 @@
 import type { ContainerStatus, Pod } from '@kubelab/api';
-import { isReady, readyCondition } from '../pods.js';
+import { isReady, readyConditionOf } from '../pods.js';
 
-const phases = ['Pending', 'Unknown', 'Running'];
+const phaseOrder = ['Pending', 'Unknown', 'Running'];
 
 const maxRestartCount = (statuses: readonly ContainerStatus[] = []): number =>
   Math.max(0, ...statuses.map(({ restartCount }) => restartCount));
@@ -22,18 +22,18 @@ function sidecarStatuses({ spec, status }: Pod): ContainerStatus[] | undefined {
 export function sortForDeletion(pods: readonly Pod[], costsOf: (pod: Pod) => number[] = () => []): Pod[] {
   const rankOf = (pod: Pod): number[] => [
     (pod.spec?.nodeName ?? '') === '' ? 0 : 1,
-    phases.indexOf(pod.status?.phase ?? 'Pending'),
+    phaseOrder.indexOf(pod.status?.phase ?? 'Pending'),
     isReady(pod) ? 1 : 0,
     ...costsOf(pod),
-    isReady(pod) ? -Date.parse(readyCondition(pod)?.lastTransitionTime ?? '9999') : 0,
+    isReady(pod) ? -Date.parse(readyConditionOf(pod)?.lastTransitionTime ?? '9999') : 0,
     -maxRestartCount(pod.status?.containerStatuses),
     -maxRestartCount(sidecarStatuses(pod)),
     -Date.parse(pod.metadata.creationTimestamp ?? '9999'),
   ];
-  const ranked = pods.map((pod) => ({ pod, rank: rankOf(pod) }));
-  ranked.sort((a, b) => {
+  const rankedPods = pods.map((pod) => ({ pod, rank: rankOf(pod) }));
+  rankedPods.sort((a, b) => {
     const firstDifference = a.rank.findIndex((value, index) => value !== b.rank[index]);
     return firstDifference < 0 ? 0 : (a.rank[firstDifference] ?? 0) - (b.rank[firstDifference] ?? 0);
   });
-  return ranked.map(({ pod }) => pod);
+  return rankedPods.map(({ pod }) => pod);
 }

@@ -8,10 +8,10 @@ import { getLostPodTracker } from './lost-pods.js';
 
 /**
  * If the cluster has at least this many pods, pod events are batched, because each reconciliation scans many
- * pods. The delay is 1 ms per `podsPerMs` pods.
+ * pods. The delay is 1 ms per `podsPerDelayMs` pods.
  */
 const batchingPodsMin = 500;
-const podsPerMs = 50;
+const podsPerDelayMs = 50;
 
 /**
  * Watches pods for a workload controller. When a pod changes, enqueues its current and previous owner, or the
@@ -30,7 +30,7 @@ export function watchOwnedPods<T extends KubeObject>(
   getLostPodTracker(context);
   const enqueue = (key: string, trace: CallContext['trace']) => {
     if (pods.size < batchingPodsMin) queue.add(key, trace);
-    else queue.addAfter(key, pods.size / podsPerMs, trace);
+    else queue.addAfter(key, pods.size / podsPerDelayMs, trace);
   };
   const onPodEvent = (
     pod: Pod,

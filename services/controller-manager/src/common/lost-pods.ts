@@ -9,7 +9,7 @@ import { isActive } from '../pods.js';
  * A pod that is created later than this after a loss does not count as its replacement. A Job may wait 10
  * minutes.
  */
-const replacedWithinMs = 660_000;
+const replacementWindowMs = 660_000;
 /** Maximum number of lost pods that are tracked. The oldest entry is dropped first. */
 const trackedLossesMax = 1_000;
 
@@ -103,7 +103,7 @@ export class LostPodTracker {
   }
 
   #takeLoss({ metadata }: KubeObject, pod: Pod): Loss | undefined {
-    const windowStartMs = this.#context.world.clock.monotonicMs() - replacedWithinMs;
+    const windowStartMs = this.#context.world.clock.monotonicMs() - replacementWindowMs;
     const hasFixedName = controllerOf(pod)?.kind === 'StatefulSet';
     for (const [uid, loss] of this.#losses) {
       if (loss.ownerUid !== metadata.uid) continue;

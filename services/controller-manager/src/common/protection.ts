@@ -3,7 +3,7 @@ import { type CallContext, keyOf, type Reconcile, type WorkQueue } from '@kubela
 import type { ControllerContext } from '../controller.js';
 import { ignoringNotFound } from './claim.js';
 
-interface Protection<T> {
+interface ProtectionOptions<T> {
   readonly kind: KindInfo;
   readonly finalizer: string;
   /**
@@ -17,10 +17,10 @@ interface Protection<T> {
  * The shared logic of protection controllers, such as PVC protection. Adds a finalizer to each object, and
  * removes the finalizer once the object is terminating and no longer in use.
  */
-export function protect<T extends KubeObject>(
+export function protectWithFinalizer<T extends KubeObject>(
   context: ControllerContext,
   queue: WorkQueue,
-  { kind, finalizer, isInUse }: Protection<T>,
+  { kind, finalizer, isInUse }: ProtectionOptions<T>,
 ): Reconcile {
   const objects = context.informer<T>(kind);
   const isTerminating = ({ metadata }: T) => metadata.deletionTimestamp !== undefined;

@@ -228,9 +228,9 @@ async function lookUpOwnerState(
   const ownerNode = graph.node(owner.uid);
   const ownerKind = ownerNode?.kind.kind === owner.kind ? ownerNode.kind : resolveOwnerKind(context, owner);
   if (ownerKind === undefined) {
-    const removed = graph.kindOfDeleted(owner.uid);
-    const isSameKind = removed?.kind === owner.kind && groupVersionOf(removed) === owner.apiVersion;
-    return isSameKind && (kind.namespaced || !removed.namespaced) ? 'absent' : 'unknown';
+    const deletedKind = graph.kindOfDeleted(owner.uid);
+    const isSameKind = deletedKind?.kind === owner.kind && groupVersionOf(deletedKind) === owner.apiVersion;
+    return isSameKind && (kind.namespaced || !deletedKind.namespaced) ? 'absent' : 'unknown';
   }
   const { namespace = '' } = object.metadata;
   if (ownerKind.namespaced && ownerNode !== undefined && ownerNode.object.metadata.namespace !== namespace) {

@@ -59,13 +59,13 @@ export const resourceQuotaController: Controller = {
     const served = new Set(kindsOf(context.world));
     const limitedKindsOf = (quota: ResourceQuota) =>
       [...served].filter((kind) => kind.namespaced && limitsKind(quota, kind));
-    const recountFor = (kind: KindInfo) => {
+    const enqueueQuotasFor = (kind: KindInfo) => {
       for (const quota of quotas.list()) if (limitsKind(quota, kind)) queue.add(keyOf(quota));
     };
     watchCustomKinds(context, {
       added: (kind) => {
         served.add(kind);
-        recountFor(kind);
+        enqueueQuotasFor(kind);
       },
       went: (kind) => {
         served.delete(kind);
@@ -83,7 +83,7 @@ export const resourceQuotaController: Controller = {
       const quota = quotas.get(key);
       if (quota === undefined) return undefined;
       for (const kind of limitedKindsOf(quota)) watchUsage(kind);
-      return recount(context, quota, limitedKindsOf, callContext);
+      return recountUsage(context, quota, limitedKindsOf, callContext);
     };
   },
 };
@@ -116,7 +116,7 @@ function limitsKind({ spec }: ResourceQuota, kind: KindInfo): boolean {
   return Object.keys(spec?.hard ?? {}).some((name) => quotaAppliesToKind(name, kind));
 }
 
-async function recount(
+async function recountUsage(
   context: ControllerContext,
   { metadata: { namespace = '', name } }: ResourceQuota,
   limitedKindsOf: (quota: ResourceQuota) => readonly KindInfo[],

@@ -140,7 +140,7 @@ export async function list<T extends KubeObject>(
   return { ...rawList, items: rawList.items.map((item) => ({ ...type, ...item })) };
 }
 
-const patchTypes = {
+const patchContentTypes = {
   merge: 'application/merge-patch+json',
   json: 'application/json-patch+json',
   strategic: 'application/strategic-merge-patch+json',
@@ -150,7 +150,7 @@ const patchTypes = {
 /** `body` is an object or, for `apply`, a YAML text. */
 export function patch<T extends KubeObject>(
   path: string,
-  type: keyof typeof patchTypes,
+  type: keyof typeof patchContentTypes,
   body: unknown,
   options: Pick<RequestOptions, 'query' | 'traceparent'> = {},
 ): Promise<T> {
@@ -158,7 +158,7 @@ export function patch<T extends KubeObject>(
     ...(type === 'apply' ? { fieldManager: 'kubelab-dashboard', force: true } : {}),
     ...options.query,
   };
-  return requestJson(path, { ...options, method: 'PATCH', body, contentType: patchTypes[type], query });
+  return requestJson(path, { ...options, method: 'PATCH', body, contentType: patchContentTypes[type], query });
 }
 
 /**

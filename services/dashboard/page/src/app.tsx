@@ -123,7 +123,7 @@ function Navigation() {
           <li key={entry.title}>
             <a
               href={targetOf(entry)}
-              title={entry.question}
+              title={entry.tooltip}
               aria-current={currentMenuEntry.value === entry ? 'page' : undefined}
             >
               <Icon path={entry.icon} />

@@ -14,7 +14,7 @@ const bearerProtocolPrefix = 'base64url.bearer.authorization.k8s.io.';
  * Offered when the caller names no subprotocol. The server must select a subprotocol, and never selects the
  * bearer token.
  */
-const pageProtocol = 'v1.page.kubelab.dev';
+const fallbackProtocol = 'v1.page.kubelab.dev';
 
 export function authorizationHeader(): { readonly authorization?: string } {
   const token = localStorage.getItem(storageKey);
@@ -29,7 +29,7 @@ export function openServerSocket(path: string, protocols: readonly string[] = []
   if (token === null) return new WebSocket(url, [...protocols]);
   const encodedToken = btoa(token).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
   return new WebSocket(url, [
-    ...(protocols.length === 0 ? [pageProtocol] : protocols),
+    ...(protocols.length === 0 ? [fallbackProtocol] : protocols),
     `${bearerProtocolPrefix}${encodedToken}`,
   ]);
 }

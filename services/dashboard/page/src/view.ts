@@ -3,7 +3,7 @@ import type { ComponentType } from 'preact';
 /** An entry in the dashboard's navigation menu. A row of tabs switches between its views. */
 export interface MenuEntry {
   readonly title: string;
-  readonly question: string;
+  readonly tooltip: string;
   /** The path data of a 24x24 icon, drawn with lines. */
   readonly icon: string;
   readonly views: readonly View[];

@@ -4,7 +4,7 @@ import type { MenuEntry, View } from './view.js';
 export const menu: readonly MenuEntry[] = [
   {
     title: 'Learn',
-    question: 'How does Kubernetes work?',
+    tooltip: 'How does Kubernetes work?',
     icon: 'M12 7c-2-2-5-2-8-2v13c3 0 6 0 8 2 2-2 5-2 8-2V5c-3 0-6 0-8 2Zm0 0v13',
     views: [
       {
@@ -38,7 +38,7 @@ export const menu: readonly MenuEntry[] = [
   },
   {
     title: 'Topology',
-    question: 'What is happening right now?',
+    tooltip: 'What is happening right now?',
     icon: 'M12 3.5a2 2 0 1 0 0 4 2 2 0 0 0 0-4ZM5 16.5a2 2 0 1 0 0 4 2 2 0 0 0 0-4Zm14 0a2 2 0 1 0 0 4 2 2 0 0 0 0-4ZM11 7.3 6 16.7m7-9.4 5 9.4M7 18.5h10',
     views: [
       {
@@ -51,7 +51,7 @@ export const menu: readonly MenuEntry[] = [
   },
   {
     title: 'Objects',
-    question: 'What runs here, and where?',
+    tooltip: 'What runs here, and where?',
     icon: 'M4 5.5h16v4H4zM4 14.5h16v4H4zM7.5 7.5h.01M7.5 16.5h.01M11 7.5h6M11 16.5h6',
     views: [
       { path: '/objects', title: 'Objects', load: () => import('./objects/objects-view.js') },
@@ -62,7 +62,7 @@ export const menu: readonly MenuEntry[] = [
   },
   {
     title: 'Traces',
-    question: 'Who changed what, and what followed?',
+    tooltip: 'Who changed what, and what followed?',
     icon: 'M3 5h8M7 10h10M11 15h6M13 20h8',
     views: [
       {
@@ -83,7 +83,7 @@ export const menu: readonly MenuEntry[] = [
   },
   {
     title: 'Failures',
-    question: 'What happens when something breaks?',
+    tooltip: 'What happens when something breaks?',
     icon: 'M13 2 5 13h6l-1 9 9-12h-6l1-8Z',
     views: [
       {
@@ -103,7 +103,7 @@ export const menu: readonly MenuEntry[] = [
   },
   {
     title: 'Monitor',
-    question: 'What do pods and components log, and which resources do they use?',
+    tooltip: 'What do pods and components log, and which resources do they use?',
     icon: 'M4 4v16h16M7.5 15l4-5 3 3 5-7',
     views: [
       {
@@ -122,7 +122,7 @@ export const menu: readonly MenuEntry[] = [
   },
   {
     title: 'Raft',
-    question: 'How do the etcd members reach consensus?',
+    tooltip: 'How do the etcd members reach consensus?',
     icon: 'M4 6h16M4 12h16M4 18h16M9 4v4M15 10v4M12 16v4',
     views: [
       {

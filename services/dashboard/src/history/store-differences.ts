@@ -2,9 +2,9 @@ import type { ObjectLocation } from '@kubelab/history/changes';
 import { parseObjectKey } from '@kubelab/history/object-key';
 import { prefixEnd, type Store, StoreError } from '@kubelab/store';
 
-const prefix = Buffer.from('/registry/');
+const registryPrefix = Buffer.from('/registry/');
 /** The number of keys per etcd range request. */
-const pageKeys = 2_000;
+const pageSize = 2_000;
 /** The maximum number of keys that are read at one revision. */
 const keysMax = 50_000;
 const deadlineMs = 3_000;
@@ -22,26 +22,26 @@ export async function storeDifferences(
     namespace,
   }: { readonly from: number; readonly to: number; readonly namespace: string | undefined },
 ): Promise<Difference[]> {
-  return diffRevisions(await revisionsOf(store, from, namespace), await revisionsOf(store, to, namespace));
+  return diffRevisions(await readModRevisions(store, from, namespace), await readModRevisions(store, to, namespace));
 }
 
 type ObjectRevisions = ReadonlyMap<string, { readonly location: ObjectLocation; readonly modRevision: number }>;
 
-async function revisionsOf(
+async function readModRevisions(
   store: Pick<Store, 'range'>,
   revision: number,
   namespace: string | undefined,
 ): Promise<ObjectRevisions> {
   const revisionsByObject = new Map<string, { location: ObjectLocation; modRevision: number }>();
-  let key: Uint8Array = prefix;
+  let key: Uint8Array = registryPrefix;
   for (let keysRead = 0; keysRead < keysMax; ) {
     const { kvs, more } = await store.range(
       {
         key,
-        rangeEnd: prefixEnd(prefix),
+        rangeEnd: prefixEnd(registryPrefix),
         revision,
         keysOnly: true,
-        limit: pageKeys,
+        limit: pageSize,
       },
       { deadlineMs },
     );

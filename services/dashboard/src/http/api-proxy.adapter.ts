@@ -17,7 +17,7 @@ const connectTimeoutMs = 2_000;
 const readTimeoutMs = 5_000;
 const socketsMax = 256;
 /** Limit of attempts per apiserver and request. */
-const roundsMax = 2;
+const attemptsPerServerMax = 2;
 
 /**
  * Headers that are not forwarded: they apply only to this connection, or are set again for the upstream
@@ -103,22 +103,22 @@ function withAccept(path: string): Pick<Target, 'path' | 'accept'> {
  * has no API permission other than impersonation.
  */
 export function createApiProxy(options: ApiProxyOptions): ApiProxy {
-  const proxy = new UpstreamPool(options);
+  const pool = new UpstreamPool(options);
   return {
     serve: async (request, response, path, identity) => {
       const visitor = impersonationHeaders(identity);
       if (visitor === undefined)
-        return refuse(response, { code: 403, reason: 'Forbidden', message: cannotImpersonateMessage });
+        return sendFailureStatus(response, { code: 403, reason: 'Forbidden', message: cannotImpersonateMessage });
       const body = await readBody(request);
-      const address = proxy.preferred;
+      const address = pool.preferredAddress;
       if (body === undefined) response.writeHead(413, dataHeaders).end();
       else if (address === undefined)
-        refuse(response, {
+        sendFailureStatus(response, {
           code: 503,
           reason: 'ServiceUnavailable',
           message: 'the cluster has no apiserver',
         });
-      else proxy.forward(request, response, { path, visitor, address, attempt: 0 }, body);
+      else pool.forward(request, response, { path, visitor, address, attempt: 0 }, body);
     },
     upgrade: (request, socket, head, path, identity) => {
       const visitor = impersonationHeaders(identity);
@@ -126,12 +126,12 @@ export function createApiProxy(options: ApiProxyOptions): ApiProxy {
         socket.end('HTTP/1.1 403 Forbidden\r\nconnection: close\r\ncontent-length: 0\r\n\r\n');
         return;
       }
-      const address = proxy.preferred;
+      const address = pool.preferredAddress;
       if (address === undefined) socket.destroy();
-      else proxy.forwardUpgrade(request, socket, head, { ...withAccept(path), visitor, address, attempt: 0 });
+      else pool.forwardUpgrade(request, socket, head, { ...withAccept(path), visitor, address, attempt: 0 });
     },
-    disconnectFrom: (address) => proxy.disconnectFrom(address),
-    close: () => proxy.close(),
+    disconnectFrom: (address) => pool.disconnectFrom(address),
+    close: () => pool.close(),
   };
 }
 
@@ -153,7 +153,7 @@ class UpstreamPool {
   }
 
   /** The apiserver that responded last is tried first, as long as it is listed. */
-  get preferred(): Address | undefined {
+  get preferredAddress(): Address | undefined {
     return (
       this.#apiservers.find((address) => isSameAddress(address, this.#lastResponsive)) ?? this.#apiservers[0]
     );
@@ -164,7 +164,7 @@ class UpstreamPool {
   }
 
   disconnectFrom(address: Address): void {
-    if (isSameAddress(address, this.preferred)) this.#lastResponsive = this.#nextAddress(address);
+    if (isSameAddress(address, this.preferredAddress)) this.#lastResponsive = this.#nextAddress(address);
     for (const [socket, to] of this.#sockets) if (isSameAddress(address, to)) socket.destroy();
   }
 
@@ -189,13 +189,13 @@ class UpstreamPool {
       }
       // A request that reached a server may have been executed, so only reads are repeated.
       const mayRepeat = !dial.connected || request.method === 'GET';
-      if (mayRepeat && target.attempt + 1 < roundsMax * this.#apiservers.length) {
+      if (mayRepeat && target.attempt + 1 < attemptsPerServerMax * this.#apiservers.length) {
         this.forward(request, response, this.#nextAttempt(target), body);
         return;
       }
       log.warn({ error }, 'no apiserver responds');
       const message = `no apiserver can be reached: ${error.message}`;
-      refuse(response, { code: 503, reason: 'ServiceUnavailable', message });
+      sendFailureStatus(response, { code: 503, reason: 'ServiceUnavailable', message });
     });
     response.on('close', () => upstream.destroy());
     upstream.end(body);
@@ -207,7 +207,7 @@ class UpstreamPool {
     watchDial(upstream);
     upstream.on('upgrade', (response, upstreamSocket, upstreamHead) => {
       this.#lastResponsive = target.address;
-      socket.write(`HTTP/1.1 101 Switching Protocols\r\n${rawHeaders(response)}\r\n`, 'latin1');
+      socket.write(`HTTP/1.1 101 Switching Protocols\r\n${serializeHeaders(response)}\r\n`, 'latin1');
       socket.write(upstreamHead);
       upstreamSocket.write(head);
       pipeBothWays(socket, upstreamSocket);
@@ -215,7 +215,7 @@ class UpstreamPool {
     upstream.on('response', (response) => {
       const { statusCode, statusMessage } = response;
       socket.write(
-        `HTTP/1.1 ${statusCode} ${statusMessage}\r\n${rawHeaders(response)}connection: close\r\n\r\n`,
+        `HTTP/1.1 ${statusCode} ${statusMessage}\r\n${serializeHeaders(response)}connection: close\r\n\r\n`,
         'latin1',
       );
       response.pipe(socket);
@@ -328,7 +328,7 @@ function responseHeadersOf({ headers }: IncomingMessage): OutgoingHttpHeaders {
   return Object.fromEntries(Object.entries(headers).filter(([name]) => !droppedResponseHeaders.has(name)));
 }
 
-function rawHeaders(response: IncomingMessage): string {
+function serializeHeaders(response: IncomingMessage): string {
   const upgraded = response.headers.upgrade === undefined ? '' : 'connection: Upgrade\r\n';
   const lines = Object.entries(responseHeadersOf(response)).filter(([name]) => name !== 'content-length');
   return `${upgraded}${lines.map(([name, value]) => `${name}: ${String(value)}\r\n`).join('')}`;
@@ -350,7 +350,7 @@ const cannotImpersonateMessage =
   'the name or a group of your certificate is empty, or has spaces at its ends or control characters: ' +
   'no request can tell an apiserver who you are';
 
-function refuse(
+function sendFailureStatus(
   response: ServerResponse,
   { code, reason, message }: { readonly code: number; readonly reason: string; readonly message: string },
 ): void {

@@ -14,7 +14,7 @@ import {
   type Identity,
   NetworkError,
   refuseUpgrade,
-  requestUrl,
+  parseRequestUrl,
   serveHttpSafely,
   type TlsMaterial,
 } from '@kubelab/world';
@@ -47,7 +47,7 @@ export interface DashboardService {
 
 export interface WebServerOptions {
   readonly secure: Address;
-  readonly plain: Address | undefined;
+  readonly httpListen: Address | undefined;
   readonly tls: TlsMaterial;
   readonly assets: ReadonlyMap<string, Asset>;
   readonly sessions: Sessions;
@@ -71,7 +71,7 @@ interface RequestContext {
 export async function serveWeb(
   options: WebServerOptions,
 ): Promise<{ readonly plainPort: number | undefined; close(): void }> {
-  const { tls, secure, plain } = options;
+  const { tls, secure, httpListen } = options;
   const tlsOptions = {
     ca: tls.caPem,
     cert: tls.certPem,
@@ -98,7 +98,7 @@ export async function serveWeb(
     servers.push(server);
   };
   await startServer(createHttpsServer(tlsOptions), secure);
-  if (plain !== undefined) await startServer(createHttpServer(), plain);
+  if (httpListen !== undefined) await startServer(createHttpServer(), httpListen);
   const httpAddress = servers[1]?.address();
   return {
     plainPort: typeof httpAddress === 'object' ? httpAddress?.port : undefined,
@@ -133,7 +133,7 @@ function authenticate(
   const { socket } = request;
   const secure = socket instanceof TLSSocket;
   const host = request.headers.host ?? '';
-  const url = requestUrl(request);
+  const url = parseRequestUrl(request);
   const bearer = takeBearer(request);
   const cookieName = `kubelab-${/:(\d+)$/.exec(host)?.[1] ?? (secure ? '443' : '80')}`;
   if (socket instanceof TLSSocket && socket.authorized) {
@@ -229,7 +229,7 @@ async function signIn(options: WebServerOptions, request: IncomingMessage, respo
   if (request.method !== 'POST') return sendJson(response, 405, { message: 'only POST is allowed' });
   const body = await readJsonBody(request);
   const { token }: { token?: unknown } = typeof body === 'object' && body !== null ? body : {};
-  const identity = typeof token === 'string' ? options.sessions.redeem(token) : undefined;
+  const identity = typeof token === 'string' ? options.sessions.redeemToken(token) : undefined;
   if (identity === undefined) return sendJson(response, 403, { message: usedLinkMessage });
   return sendJson(response, 200, { session: options.sessions.seal(identity) });
 }
@@ -243,7 +243,7 @@ function signInWithCookie(
   { url, secure, cookieName }: RequestContext,
   response: ServerResponse,
 ) {
-  const identity = options.sessions.redeem(url.searchParams.get('token') ?? '');
+  const identity = options.sessions.redeemToken(url.searchParams.get('token') ?? '');
   if (identity === undefined) return sendText(response, 403, `${usedLinkMessage}\n`);
   const attributes = `Path=/; HttpOnly; SameSite=Strict${secure ? '; Secure' : ''}`;
   response.writeHead(303, {

@@ -10,15 +10,15 @@ export class ApiMonitor {
   readonly #world: Pick<World, 'clock' | 'timers'>;
   readonly #getStates: () => readonly ComponentState[];
   /** When any instance of a kind was last ready. */
-  readonly #readyMs = new Map<string, number>();
+  readonly #lastReadyAtMs = new Map<string, number>();
 
   constructor(world: Pick<World, 'clock' | 'timers'>, states: () => readonly ComponentState[]) {
     this.#world = world;
     this.#getStates = states;
   }
 
-  responded({ component, ready }: ComponentState): void {
-    if (ready) this.#readyMs.set(component, this.#world.clock.nowMs());
+  recordStatus({ component, ready }: ComponentState): void {
+    if (ready) this.#lastReadyAtMs.set(component, this.#world.clock.nowMs());
   }
 
   health(): ApiHealth {
@@ -30,7 +30,7 @@ export class ApiMonitor {
       (kind) => instancesOf(kind).length > 0 && !instancesOf(kind).some(({ ready }) => ready),
     );
     if (failedKinds.length === 0) return { state: 'current' };
-    const asOfMs = Math.min(...failedKinds.map((kind) => this.#readyMs.get(kind) ?? 0)) || undefined;
+    const asOfMs = Math.min(...failedKinds.map((kind) => this.#lastReadyAtMs.get(kind) ?? 0)) || undefined;
     return { state: instancesOf('apiserver').some(isResponding) ? 'cached' : 'unreachable', asOfMs };
   }
 

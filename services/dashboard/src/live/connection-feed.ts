@@ -14,7 +14,7 @@ import { RecentConnections } from '../../page/src/model/recent-connections.js';
  * the dashboard.
  */
 export class ConnectionFeed {
-  readonly recent = new RecentConnections();
+  readonly recentConnections = new RecentConnections();
   readonly #joiner = new ConnectionJoiner();
   readonly #clock: Pick<Clock, 'monotonicMs'>;
 
@@ -41,7 +41,7 @@ export class ConnectionFeed {
   take(): Connection[] {
     const batch = new RecentConnections();
     for (const { connection } of this.#joiner.take(this.#clock.monotonicMs()))
-      if (isApplicationTraffic(connection)) for (const list of [batch, this.recent]) list.add(connection);
+      if (isApplicationTraffic(connection)) for (const list of [batch, this.recentConnections]) list.add(connection);
     return batch.all();
   }
 }

@@ -38,12 +38,12 @@ export function createLiveData(
   disconnectFrom: (name: string) => void,
 ): LiveData {
   const feed = new MessageFeed(context, clients);
-  const viewers = new Viewers(context, clients, feed, () => polls.states());
-  const apiMonitor: ApiMonitor = new ApiMonitor(context.world, () => polls.states());
-  const polls = pollStatus(context, clients, {
+  const viewers = new Viewers(context, clients, feed, () => statusPolls.states());
+  const apiMonitor: ApiMonitor = new ApiMonitor(context.world, () => statusPolls.states());
+  const statusPolls = pollStatus(context, clients, {
     onChange: () => viewers.statesChanged(),
-    responded: (state, previousState) => {
-      apiMonitor.responded(state);
+    onResponse: (state, previousState) => {
+      apiMonitor.recordStatus(state);
       // An apiserver that is cut off from etcd would keep its watches open without sending events.
       const hasLostEtcd = state.component === 'apiserver' && previousState.ready && !state.ready;
       if (hasLostEtcd && apiMonitor.health().state === 'current') disconnectFrom(state.name);
@@ -51,15 +51,15 @@ export function createLiveData(
     silent: disconnectFrom,
   });
   return {
-    states: () => polls.states(),
-    freshStates: () => polls.freshStates(),
-    used: () => polls.used(),
+    states: () => statusPolls.states(),
+    freshStates: () => statusPolls.freshStates(),
+    used: () => statusPolls.used(),
     createLiveHandler: () => viewers.createSocketHandler(),
     createHealthHandler: () => apiMonitor.createSocketHandler(),
     relay: (component, method, visitor) => relay(clients, component, method, visitor),
     openMessage: (messageRef) => feed.getDetails(messageRef),
     stop: () => {
-      polls.stop();
+      statusPolls.stop();
       viewers.stop();
     },
   };

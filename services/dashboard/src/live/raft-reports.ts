@@ -29,7 +29,7 @@ export class RaftReports {
   readonly #latestStatuses = new Map<string, Status>();
   readonly #sent = new Map<string, string>();
   /** A slow member gets no further requests until it has responded. */
-  readonly #pending = new Set<string>();
+  readonly #pendingMembers = new Set<string>();
   #skippedRounds = 0;
 
   constructor(world: World, clients: ComponentClients, report: (report: RaftReport) => void) {
@@ -39,7 +39,7 @@ export class RaftReports {
   }
 
   /** Makes the next report include every member, for a newly connected browser. */
-  repeatAll(): void {
+  resendAll(): void {
     this.#sent.clear();
     this.#latestStatuses.clear();
   }
@@ -48,7 +48,7 @@ export class RaftReports {
     const configuredMembers = states.filter(({ component }) => component === 'etcd-raft');
     // Only the status polls decide whether a member responds. Two sources would make its state flicker.
     const respondingNames = configuredMembers.filter(isResponding).map(({ name }) => name);
-    await this.#query(respondingNames);
+    await this.#queryMembers(respondingNames);
     // Also check the connection, which closes as soon as a member is killed. The outage is then reported
     // before the new leader is.
     const disconnectedNames = configuredMembers
@@ -56,7 +56,7 @@ export class RaftReports {
       .filter((name) => !respondingNames.includes(name) || this.#clients.client(name)?.connected === false);
     for (const name of this.#latestStatuses.keys())
       if (disconnectedNames.includes(name) || !respondingNames.includes(name)) this.#latestStatuses.delete(name);
-    await this.#query(this.#leadersWithStaleStatus());
+    await this.#queryMembers(this.#leadersWithStaleStatus());
     this.#skippedRounds = this.#leadersWithStaleStatus().length === 0 ? 0 : this.#skippedRounds + 1;
     if (this.#skippedRounds > 0 && this.#skippedRounds <= skippedRoundsMax) return;
     const members = [...this.#latestStatuses]
@@ -86,7 +86,7 @@ export class RaftReports {
   }
 
   /** A response that comes too late counts for the next round. */
-  #query(names: readonly string[]): Promise<unknown> {
+  #queryMembers(names: readonly string[]): Promise<unknown> {
     return new Promise((resolve, reject) => {
       const timer = this.#world.timers.setTimeout(() => resolve(undefined), waitTimeoutMs);
       void Promise.all(names.map((name) => this.#queryMember(name)))
@@ -96,10 +96,10 @@ export class RaftReports {
   }
 
   async #queryMember(name: string): Promise<void> {
-    if (this.#pending.has(name) || this.#clients.client(name)?.connected !== true) return;
-    this.#pending.add(name);
+    if (this.#pendingMembers.has(name) || this.#clients.client(name)?.connected !== true) return;
+    this.#pendingMembers.add(name);
     const { values } = await this.#clients.query([name], 'debug.raft', {});
-    this.#pending.delete(name);
+    this.#pendingMembers.delete(name);
     for (const { value } of values) if (isRecord(value)) this.#latestStatuses.set(name, value);
   }
 }

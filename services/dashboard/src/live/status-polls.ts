@@ -55,7 +55,7 @@ export interface StatusPolls {
 export interface StatusListener {
   readonly onChange: () => void;
   /** Called after each response. */
-  readonly responded?: (state: ComponentState, previousState: ComponentState) => void;
+  readonly onResponse?: (state: ComponentState, previousState: ComponentState) => void;
   /** Called once when a component has not responded for a while, and again only after it has responded. */
   readonly silent: (name: string) => void;
 }
@@ -66,7 +66,7 @@ export function pollStatus(
   listener: StatusListener,
 ): StatusPolls {
   const { timers, clock } = context.world;
-  const pending = new Set<string>();
+  const pendingNames = new Set<string>();
   const missedPolls = new Map<string, number>();
   const respondedAtMs = new Map<string, number>();
   const addedAtMs = new Map<string, number>();
@@ -83,9 +83,9 @@ export function pollStatus(
   const poll = async (name: string) => {
     const requestedAtMs = clock.nowMs();
     const client = clients.client(name);
-    pending.add(name);
+    pendingNames.add(name);
     const { values, missing } = await clients.query([name], 'debug.status', {}, timeoutMs);
-    pending.delete(name);
+    pendingNames.delete(name);
     const status = values[0]?.value;
     // The component was removed meanwhile.
     if (clients.client(name) !== client) return;
@@ -94,18 +94,18 @@ export function pollStatus(
       respondedAtMs.set(name, clock.nowMs());
       const previousState = stateOf(name);
       updateState(stateFromResponse(previousState, status, clock.nowMs()));
-      return listener.responded?.(stateOf(name), previousState);
+      return listener.onResponse?.(stateOf(name), previousState);
     }
     if (isStarting(name)) return;
     const lastResponseAtMs = respondedAtMs.get(name) ?? requestedAtMs;
     // Ignore this failure if a later request, on a new connection, has already succeeded.
     if (lastResponseAtMs > requestedAtMs && isResponding(stateOf(name))) return;
-    const polls = (missedPolls.get(name) ?? 0) + 1;
-    missedPolls.set(name, polls);
+    const missedCount = (missedPolls.get(name) ?? 0) + 1;
+    missedPolls.set(name, missedCount);
     const isDown = missing[0]?.reason === 'down';
     // A busy component can miss one poll. A paused component misses the next as well.
-    if (isDown || polls > 1) updateState(stateWithoutResponse(stateOf(name), isDown ? 'down' : 'silent', lastResponseAtMs));
-    if (polls === unresponsiveAfterPolls) listener.silent(name);
+    if (isDown || missedCount > 1) updateState(stateWithoutResponse(stateOf(name), isDown ? 'down' : 'silent', lastResponseAtMs));
+    if (missedCount === unresponsiveAfterPolls) listener.silent(name);
   };
   const stopListening = clients.onConnection((name, change) => {
     if (change === 'added' || change === 'removed') {
@@ -122,7 +122,7 @@ export function pollStatus(
   const pollAll = () => {
     isIdle = clock.monotonicMs() - usedAtMs > idleAfterMs;
     nextPollTimer = timers.setTimeout(pollAll, isIdle ? idlePollMs : pollMs);
-    return Promise.all(clients.names.filter((name) => !pending.has(name)).map(poll));
+    return Promise.all(clients.names.filter((name) => !pendingNames.has(name)).map(poll));
   };
   void pollAll();
   const used = async () => {
@@ -189,8 +189,8 @@ function stateFromResponse(
 ): ComponentState {
   const { name, restarts } = previousState;
   const uptimeMs = numberOrNull(status.uptimeMs);
-  const restarted = uptimeMs !== null && previousState.uptimeMs !== null && uptimeMs < previousState.uptimeMs;
-  const isNewProcess = restarted || previousState.uptimeMs === null;
+  const hasRestarted = uptimeMs !== null && previousState.uptimeMs !== null && uptimeMs < previousState.uptimeMs;
+  const isNewProcess = hasRestarted || previousState.uptimeMs === null;
   const ready = status.ready === true;
   return {
     name,
@@ -203,7 +203,7 @@ function stateFromResponse(
     memoryBytes: numberOrNull(status.memoryBytes),
     pid: numberOrNull(status.pid),
     uptimeMs,
-    restarts: restarts + (restarted ? 1 : 0),
+    restarts: restarts + (hasRestarted ? 1 : 0),
   };
 }
 

@@ -30,9 +30,9 @@ export async function collectTrace(
 ): Promise<TraceResponse> {
   if (!/^[0-9a-f]{32}$/.test(traceId))
     throw new WireError('invalidArgument', 'a trace id has 32 hexadecimal digits');
-  const recorded = await recordedSpans(clients, traceId, visitor);
-  if (recorded !== undefined && recorded.spans.length > 0)
-    return { ...recorded, ...buildTraceTree(recorded.spans), silent: [] };
+  const storedTrace = await loadStoredSpans(clients, traceId, visitor);
+  if (storedTrace !== undefined && storedTrace.spans.length > 0)
+    return { ...storedTrace, ...buildTraceTree(storedTrace.spans), silent: [] };
   const { values, missing: missingComponents } = await clients.query(clients.names, 'debug.spans', { traceId });
   const silent = missingComponents.map(({ name }) => name);
   const componentSpans = values.flatMap(({ value }) => (Array.isArray(value) ? value.filter(isSpan) : []));
@@ -41,7 +41,7 @@ export async function collectTrace(
   return { spans, ...buildTraceTree(spans), silent, isCut: false };
 }
 
-async function recordedSpans(
+async function loadStoredSpans(
   clients: ComponentClients,
   traceId: string,
   visitor: Identity,

@@ -8,7 +8,7 @@ import type { SocketHandler } from './socket.adapter.js';
 import type { ComponentState } from './status-polls.js';
 
 const frameIntervalMs = 100;
-const raftMs = 200;
+const raftPollMs = 200;
 const statesMs = 1_000;
 /**
  * Streams stay open for this long after the last browser has disconnected, so that a page reload does not
@@ -44,7 +44,7 @@ export class Viewers {
   readonly #feed: MessageFeed;
   readonly #getStates: () => readonly ComponentState[];
   readonly #viewers = new Set<Viewer>();
-  readonly #raft: RaftReports;
+  readonly #raftReports: RaftReports;
   #timers: { cancel(): void }[] = [];
   #lingerTimer: { cancel(): void } | undefined;
 
@@ -55,7 +55,7 @@ export class Viewers {
     states: () => readonly ComponentState[],
   ) {
     this.#context = context;
-    this.#raft = new RaftReports(context.world, clients, (raft) => this.#broadcast({ raft }));
+    this.#raftReports = new RaftReports(context.world, clients, (raft) => this.#broadcast({ raft }));
     this.#feed = feed;
     this.#getStates = states;
   }
@@ -69,10 +69,10 @@ export class Viewers {
         viewer = { send, hasNameTables: false, edge: undefined, messages: [], wantsContents: false };
         this.#startStreams();
         send(JSON.stringify({ hello: { nowMs: this.#context.world.clock.nowMs() }, states: this.#getStates() }));
-        const connections = this.#feed.connections.recent.all();
+        const connections = this.#feed.connections.recentConnections.all();
         if (connections.length > 0) send(JSON.stringify({ connections }));
         this.#viewers.add(viewer);
-        this.#raft.repeatAll();
+        this.#raftReports.resendAll();
       },
       onMessage: (value) => {
         if (viewer !== undefined) this.#handleRequest(viewer, value);
@@ -128,12 +128,12 @@ export class Viewers {
     if (this.#timers.length > 0) return;
     const { timers } = this.#context.world;
     // The Raft status is requested first, so that it does not queue behind the backlog of messages.
-    void this.#raft.poll(this.#getStates());
+    void this.#raftReports.poll(this.#getStates());
     this.#feed.start((record) => this.#bufferMessage(record));
     this.#timers = [
       timers.setInterval(() => this.#sendFrame(), frameIntervalMs),
       timers.setInterval(() => this.statesChanged(), statesMs),
-      timers.setInterval(() => void this.#raft.poll(this.#getStates()), raftMs),
+      timers.setInterval(() => void this.#raftReports.poll(this.#getStates()), raftPollMs),
     ];
   }
 

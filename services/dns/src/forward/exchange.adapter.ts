@@ -80,7 +80,7 @@ export class NetworkExchange implements Exchange {
       const timer = this.#timeout(server, fail);
       socket.once('error', fail);
       socket.once('close', () => fail(new Error(`${server.host} closed the connection without an answer`)));
-      const received = new FrameDecoder((message) => {
+      const decoder = new FrameDecoder((message) => {
         const response = readUpstreamResponse(message, id, query);
         if (response !== undefined) finish(() => resolve(response));
         else if (transport === 'tcp') fail(new Error(`${server.host} did not answer the question`));
@@ -88,13 +88,13 @@ export class NetworkExchange implements Exchange {
       const send = () => void socket.write(encodeFrame(writeQuery(id, query)));
       socket.once('connect', () => {
         if (this.#egressSocket === undefined) {
-          socket.on('data', (data) => received.add(data));
+          socket.on('data', (data) => decoder.add(data));
           send();
         } else
           tunnel(
             socket,
             { server, transport },
-            { onReady: send, onData: (data) => received.add(data), onError: fail },
+            { onReady: send, onData: (data) => decoder.add(data), onError: fail },
           );
       });
     });

@@ -43,9 +43,9 @@ export class Forwarder {
     const inFlightQuery = this.#inFlight.get(inFlightKey);
     if (inFlightQuery !== undefined) return { answer: await inFlightQuery, ageSeconds: 0 };
     if (this.#inFlight.size >= inFlightMax) throw new Error(`${inFlightMax} queries wait for upstream servers`);
-    const pending = this.#queryInOrder(query, transport).finally(() => this.#inFlight.delete(inFlightKey));
-    this.#inFlight.set(inFlightKey, pending);
-    const answer = await pending;
+    const upstreamQuery = this.#queryInOrder(query, transport).finally(() => this.#inFlight.delete(inFlightKey));
+    this.#inFlight.set(inFlightKey, upstreamQuery);
+    const answer = await upstreamQuery;
     this.#cache.add(key, answer, this.#options.clock.monotonicMs());
     return { answer, ageSeconds: 0 };
   }

@@ -7,7 +7,7 @@ const serviceName = 'kube-dns';
 
 /** The Service `kube-dns` as kubeadm makes it, but without a selector, because the servers are not pods. */
 export function buildDnsService(clusterIP: string): Service {
-  const port = (name: string, protocol: string) => ({ name, port: 53, protocol, targetPort: 53 });
+  const servicePort = (name: string, protocol: string) => ({ name, port: 53, protocol, targetPort: 53 });
   return {
     apiVersion: 'v1',
     kind: 'Service',
@@ -20,7 +20,7 @@ export function buildDnsService(clusterIP: string): Service {
         'kubernetes.io/name': 'CoreDNS',
       },
     },
-    spec: { clusterIP, ports: [port('dns', 'UDP'), port('dns-tcp', 'TCP')] },
+    spec: { clusterIP, ports: [servicePort('dns', 'UDP'), servicePort('dns-tcp', 'TCP')] },
   };
 }
 

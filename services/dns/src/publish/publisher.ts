@@ -8,7 +8,7 @@ import {
   type WatchProcess,
 } from '@kubelab/client';
 import type { Logger } from '@kubelab/telemetry';
-import { type MaybeLive, PerEntry } from '@kubelab/wire';
+import { type MaybeLive, ResourceMap } from '@kubelab/wire';
 import type { Address, Timer, World } from '@kubelab/world';
 import { dnsNamespace, buildDnsService, buildDnsSlice, sliceNameOf } from './objects.js';
 
@@ -56,7 +56,7 @@ interface Peer {
  */
 export class Publisher {
   readonly #options: PublisherOptions;
-  #peers: PerEntry<Address, Peer> | undefined;
+  #peers: ResourceMap<Address, Peer> | undefined;
   #isReady = true;
   #work: Promise<void> = Promise.resolve();
 
@@ -75,7 +75,7 @@ export class Publisher {
         this.#enqueue(() => this.#publishOwnSlice());
     };
     slices.addHandlers({ changed: onSliceEvent, deleted: onSliceEvent });
-    this.#peers = new PerEntry(peers, (peer, address) => this.#watch(peer, address));
+    this.#peers = new ResourceMap(peers, (peer, address) => this.#watch(peer, address));
   }
 
   #watch(peer: string, address: Address): Peer {

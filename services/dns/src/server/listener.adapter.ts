@@ -21,7 +21,7 @@ const idleTimeoutMs = 10_000;
 /** Queries have at most 300 bytes. A connection that announces much more is closed. */
 const queryBytesMax = 4_096;
 /** Limit of concurrent queries per connection. At the limit, reading pauses. */
-const pendingMax = 64;
+const pendingQueriesMax = 64;
 /** A client that does not read its responses loses its connection when this many bytes are queued. */
 const unreadBytesMax = 256 * 1_024;
 
@@ -126,11 +126,11 @@ function listenTcp({ host, port }: Address, accept: (socket: Socket) => void): P
 
 function serveConnection(world: World, socket: Socket, handleQuery: QueryHandler): void {
   const source = socketText({ address: socket.remoteAddress ?? '', port: socket.remotePort ?? 0 });
-  let pending = 0;
+  let pendingQueries = 0;
   let idleTimer = world.timers.setTimeout(() => socket.destroy(), idleTimeoutMs);
   const reply = (response: Buffer | undefined) => {
-    pending -= 1;
-    if (pending < pendingMax && socket.isPaused()) socket.resume();
+    pendingQueries -= 1;
+    if (pendingQueries < pendingQueriesMax && socket.isPaused()) socket.resume();
     if (response === undefined || socket.destroyed) return;
     socket.write(encodeFrame(response));
     if (socket.writableLength > unreadBytesMax) socket.destroy();
@@ -139,8 +139,8 @@ function serveConnection(world: World, socket: Socket, handleQuery: QueryHandler
     if (socket.destroyed) return;
     idleTimer.cancel();
     idleTimer = world.timers.setTimeout(() => socket.destroy(), idleTimeoutMs);
-    pending += 1;
-    if (pending >= pendingMax) socket.pause();
+    pendingQueries += 1;
+    if (pendingQueries >= pendingQueriesMax) socket.pause();
     const response = handleQuery(message, 'tcp', source);
     if (response instanceof Promise) void response.then(reply);
     else reply(response);
@@ -149,6 +149,6 @@ function serveConnection(world: World, socket: Socket, handleQuery: QueryHandler
   socket.once('close', () => idleTimer.cancel());
   socket.on('data', (data) => {
     decoder.add(data);
-    if (decoder.pendingBytes > queryBytesMax) socket.destroy();
+    if (decoder.nextMessageBytes > queryBytesMax) socket.destroy();
   });
 }

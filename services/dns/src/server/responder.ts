@@ -7,7 +7,7 @@ import type { Forwarder } from '../forward/forwarder.js';
 import { adaptResponse } from '../wire/foreign.js';
 import { type Query, type Rcode, rcodes, readQuery } from '../wire/query.js';
 import {
-  queryFor,
+  withQueryName,
   type Response,
   tcpBytesMax,
   udpLimit,
@@ -54,13 +54,13 @@ export class Responder {
   readonly #options: ResponderOptions;
   readonly #requestCounter;
   #delayedCount = 0;
-  readonly #responses;
+  readonly #responseCounter;
 
   constructor(options: ResponderOptions) {
     this.#options = options;
     const { metrics } = options;
     this.#requestCounter = metrics.counter('coredns_dns_requests_total', 'DNS requests.', ['proto', 'type']);
-    this.#responses = metrics.counter('coredns_dns_responses_total', 'DNS responses.', ['rcode']);
+    this.#responseCounter = metrics.counter('coredns_dns_responses_total', 'DNS responses.', ['rcode']);
   }
 
   /** Returns the response to a DNS packet, or undefined if the packet is dropped. Never rejects. */
@@ -69,13 +69,13 @@ export class Responder {
     transport: Transport,
     source = '',
   ): Buffer | undefined | Promise<Buffer | undefined> {
-    const received = readQuery(message);
-    if (received === undefined) return undefined;
-    if (received.kind === 'broken') {
-      this.#responses.add({ rcode: rcodeNames.get(received.rcode) ?? '' });
-      return writeError(received);
+    const request = readQuery(message);
+    if (request === undefined) return undefined;
+    if (request.kind === 'broken') {
+      this.#responseCounter.add({ rcode: rcodeNames.get(request.rcode) ?? '' });
+      return writeError(request);
     }
-    const { query } = received;
+    const { query } = request;
     this.#requestCounter.add({ proto: transport, type: query.question.type });
     const faults = this.#options.faults();
     const answer =
@@ -163,7 +163,7 @@ export class Responder {
     transport: Transport,
   ): Promise<Partial<Response>> {
     const { forwarder } = this.#options;
-    const { answer } = await forwarder.query(queryFor(query, target), transport);
+    const { answer } = await forwarder.query(withQueryName(query, target), transport);
     const upstreamRecords = decode(answer.message).answers ?? [];
     return { answers: [...answers, ...upstreamRecords], isTruncated: answer.isTruncated };
   }
@@ -172,7 +172,7 @@ export class Responder {
     const { messages, name } = this.#options;
     const rcode =
       answer === undefined ? 'no answer' : (rcodeNames.get(answer.readUInt16BE(2) & 15) ?? 'other');
-    this.#responses.add({ rcode });
+    this.#responseCounter.add({ rcode });
     // Offset 6 of the DNS header holds the number of answer records.
     const isEmpty = rcode === 'NOERROR' && answer?.readUInt16BE(6) === 0;
     messages.record(

@@ -15,14 +15,14 @@ export class FrameDecoder {
   }
 
   /** The length of the message whose first bytes have arrived; 0 if there is none. */
-  get pendingBytes(): number {
+  get nextMessageBytes(): number {
     return this.#buffered.length < 2 ? 0 : this.#buffered.readUInt16BE(0);
   }
 
   add(data: Buffer): void {
     this.#buffered = this.#buffered.length === 0 ? data : Buffer.concat([this.#buffered, data]);
-    while (this.#buffered.length >= 2 && this.#buffered.length >= 2 + this.pendingBytes) {
-      const end = 2 + this.pendingBytes;
+    while (this.#buffered.length >= 2 && this.#buffered.length >= 2 + this.nextMessageBytes) {
+      const end = 2 + this.nextMessageBytes;
       const message = this.#buffered.subarray(2, end);
       this.#buffered = this.#buffered.subarray(end);
       this.#onMessage(message);

@@ -40,7 +40,7 @@ export type Rcode = (typeof rcodes)[keyof typeof rcodes];
  * The result of `readQuery`. A malformed or unsupported request is `broken`, and gets an error response with
  * `rcode`.
  */
-export type Received =
+export type ParsedRequest =
   | { readonly kind: 'query'; readonly query: Query }
   | { readonly kind: 'broken'; readonly id: number; readonly flags: number; readonly rcode: Rcode };
 
@@ -59,13 +59,13 @@ const additionalsMax = 2;
  * Parses a DNS request. Returns undefined for a packet that is not a request and must be ignored. Never
  * throws, and takes time in proportion to the request's length.
  */
-export function readQuery(message: Buffer): Received | undefined {
+export function readQuery(message: Buffer): ParsedRequest | undefined {
   if (message.length < headerBytes) return undefined;
   const id = message.readUInt16BE(0);
   const headerFlags = message.readUInt16BE(2);
   if ((headerFlags & responseFlag) !== 0) return undefined;
   const flags = headerFlags & (opcodeMask | RECURSION_DESIRED | CHECKING_DISABLED);
-  const invalidRequest = (rcode: Rcode): Received => ({ kind: 'broken', id, flags, rcode });
+  const invalidRequest = (rcode: Rcode): ParsedRequest => ({ kind: 'broken', id, flags, rcode });
   if ((headerFlags & opcodeMask) !== 0) return invalidRequest(rcodes.notImplemented);
   const sectionCounts = [4, 6, 8, 10].map((offset) => message.readUInt16BE(offset));
   const [questions, answers, authorities, additionals = 0] = sectionCounts;

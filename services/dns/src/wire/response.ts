@@ -65,7 +65,7 @@ export function writeError({ id, flags, rcode }: { id: number; flags: number; rc
 }
 
 /** Returns the same query for another name. */
-export function queryFor(query: Query, name: string): Query {
+export function withQueryName(query: Query, name: string): Query {
   const bytes = Buffer.concat([encodeName(name), query.questionBytes.subarray(-4)]);
   return { ...query, questionBytes: bytes, question: { ...query.question, labels: name.split('.') } };
 }
@@ -83,7 +83,7 @@ function encodeHeader(id: number, headerFlags: number, counts: readonly number[]
 function encodeOptRecord(rcode: Rcode, dnssecOk: boolean): Buffer {
   const optRecord = { udpPayloadSize: ednsBytesMax, extendedRcode: rcode >> 4, ednsVersion: 0, options: [] };
   const flags = dnssecOk ? DNSSEC_OK : 0;
-  return recordBytes({ type: 'OPT', name: '.', ...optRecord, flags, flag_do: dnssecOk });
+  return encodeRecord({ type: 'OPT', name: '.', ...optRecord, flags, flag_do: dnssecOk });
 }
 
 /** Encodes a query for forwarding to an upstream server. */
@@ -96,7 +96,7 @@ export function writeQuery(id: number, { flags, questionBytes, edns }: Query): B
  * Encodes a single record without a header. Its owner name is replaced by the root name, which takes one
  * byte.
  */
-function recordBytes(record: ResourceRecord): Buffer {
+function encodeRecord(record: ResourceRecord): Buffer {
   return encode({ type: 'response', answers: [{ ...record, name: '.' }] }).subarray(headerBytes);
 }
 
@@ -106,13 +106,13 @@ function recordBytes(record: ResourceRecord): Buffer {
  */
 class Writer {
   readonly parts: Uint8Array[] = [];
-  readonly #positions = new Map<string, number>();
+  readonly #offsetsByName = new Map<string, number>();
   readonly #bytesMax: number;
   #bytesWritten = headerBytes;
 
   constructor(question: Uint8Array, bytesMax: number) {
     this.#bytesMax = bytesMax;
-    this.#remember(Buffer.from(question.subarray(0, -4)), this.#bytesWritten);
+    this.#indexName(Buffer.from(question.subarray(0, -4)), this.#bytesWritten);
     this.#add([question]);
   }
 
@@ -124,18 +124,18 @@ class Writer {
 
   #writeRecord(record: ResourceRecord): boolean {
     const owner = this.#encodeOwnerName(record.name);
-    const recordBody = recordBytes(record).subarray(1);
+    const recordBody = encodeRecord(record).subarray(1);
     if (this.#bytesWritten + owner.length + recordBody.length > this.#bytesMax) return false;
-    this.#remember(owner, this.#bytesWritten);
+    this.#indexName(owner, this.#bytesWritten);
     // The type, class, TTL and length take 10 bytes. In SRV records, three numbers precede the name.
-    if (record.type === 'CNAME') this.#remember(recordBody.subarray(10), this.#bytesWritten + owner.length + 10);
-    if (record.type === 'SRV') this.#remember(recordBody.subarray(16), this.#bytesWritten + owner.length + 16);
+    if (record.type === 'CNAME') this.#indexName(recordBody.subarray(10), this.#bytesWritten + owner.length + 10);
+    if (record.type === 'SRV') this.#indexName(recordBody.subarray(16), this.#bytesWritten + owner.length + 16);
     this.#add([owner, recordBody]);
     return true;
   }
 
   #encodeOwnerName(name: string): Buffer {
-    const position = this.#positions.get(name.toLowerCase());
+    const position = this.#offsetsByName.get(name.toLowerCase());
     if (position === undefined) return encodeName(name);
     const pointer = Buffer.alloc(2);
     pointer.writeUInt16BE(pointerFlag | position);
@@ -143,7 +143,7 @@ class Writer {
   }
 
   /** Remembers where a name and each of its suffixes begins. */
-  #remember(name: Buffer, position: number): void {
+  #indexName(name: Buffer, position: number): void {
     const labels: { readonly label: string; readonly position: number }[] = [];
     for (let offset = 0; ; ) {
       const length = name[offset] ?? 0;
@@ -154,7 +154,7 @@ class Writer {
     let suffix = '';
     for (const { label, position: start } of labels.toReversed()) {
       suffix = suffix === '' ? label.toLowerCase() : `${label.toLowerCase()}.${suffix}`;
-      if (start <= pointerMax && !this.#positions.has(suffix)) this.#positions.set(suffix, start);
+      if (start <= pointerMax && !this.#offsetsByName.has(suffix)) this.#offsetsByName.set(suffix, start);
     }
   }
 

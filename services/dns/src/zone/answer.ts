@@ -1,7 +1,7 @@
 import { isIP } from '@kubelab/api';
 import type { Answer as ResourceRecord, SoaAnswer } from 'dns-packet';
-import { type ClusterObjects, clusterIpsOf, queriedAddress } from './objects.js';
-import { reverseAddress, reverseNames } from './reverse.js';
+import { type ClusterObjects, clusterIpsOf, parseQueriedIp } from './objects.js';
+import { parseReverseName, findPtrNames } from './reverse.js';
 import { findTargets, type Target } from './targets.js';
 
 /**
@@ -75,10 +75,10 @@ function resolve(objects: ClusterObjects, zone: string, question: Question, alia
   // A name can have only one CNAME, and no other records beside it.
   const alias = lookup.targets.find(({ address }) => isIP(address) === 0)?.address;
   if (alias === undefined || aliasDepth === aliasesMax) return targetRecords;
-  const query = (requested: string) =>
-    resolve(objects, zone, { labels: alias.split('.'), type: requested }, aliasDepth + 1);
-  if (targetRecords.kind !== 'records') return answerAlias({ name, type, alias }, query);
-  const targetAddresses = type === 'SRV' ? query('A') : noData;
+  const resolveTarget = (recordType: string) =>
+    resolve(objects, zone, { labels: alias.split('.'), type: recordType }, aliasDepth + 1);
+  if (targetRecords.kind !== 'records') return answerAlias({ name, type, alias }, resolveTarget);
+  const targetAddresses = type === 'SRV' ? resolveTarget('A') : noData;
   return targetAddresses.kind === 'records'
     ? recordsAnswer(targetRecords.answers, [...targetRecords.additionals, ...targetAddresses.answers])
     : targetRecords;
@@ -90,20 +90,20 @@ function resolve(objects: ClusterObjects, zone: string, question: Question, alia
  */
 function answerAlias(
   { name, type, alias }: { readonly name: string; readonly type: string; readonly alias: string },
-  query: (type: string) => Answer,
+  resolveTarget: (type: string) => Answer,
 ): Answer {
   const cname: ResourceRecord = { type: 'CNAME', name, ttl: ttlSeconds, data: alias };
   if (type === 'CNAME') return recordsAnswer([cname]);
-  const targetAnswer = ['A', 'AAAA', 'TXT'].includes(type) ? query(type) : noData;
+  const targetAnswer = ['A', 'AAAA', 'TXT'].includes(type) ? resolveTarget(type) : noData;
   if (targetAnswer.kind === 'outside') return { kind: 'alias', answers: [cname], target: alias };
   return 'answers' in targetAnswer ? { ...targetAnswer, answers: [cname, ...targetAnswer.answers] } : noData;
 }
 
 /** Returns the labels in front of the zone, or undefined if the name is not in the zone. */
 function stripZone(labels: readonly string[], zone: string): readonly string[] | undefined {
-  const root = zone.split('.');
-  const zoneStart = labels.length - root.length;
-  return zoneStart >= 0 && root.every((label, index) => label === labels[zoneStart + index])
+  const zoneLabels = zone.split('.');
+  const zoneStart = labels.length - zoneLabels.length;
+  return zoneStart >= 0 && zoneLabels.every((label, index) => label === labels[zoneStart + index])
     ? labels.slice(0, zoneStart)
     : undefined;
 }
@@ -147,8 +147,8 @@ function addressRecord(name: string, address: string, type?: string): ResourceRe
 }
 
 function answerPtr(objects: ClusterObjects, zone: string, labels: readonly string[]): Answer {
-  const address = reverseAddress(labels);
-  const names = address === undefined ? [] : reverseNames(objects, address);
+  const address = parseReverseName(labels);
+  const names = address === undefined ? [] : findPtrNames(objects, address);
   if (names.length === 0) return { kind: 'outside' };
   const name = labels.join('.');
   return recordsAnswer(
@@ -169,7 +169,7 @@ function answerPod(objects: ClusterObjects, remainingLabels: readonly string[], 
   if (namespace === undefined) return noData;
   if (!objects.hasNamespace(namespace) || extraLabels.length > 0) return noName;
   if (host === undefined) return noData;
-  const address = queriedAddress(host.replaceAll('-', '.')) ?? queriedAddress(host.replaceAll('-', ':'));
+  const address = parseQueriedIp(host.replaceAll('-', '.')) ?? parseQueriedIp(host.replaceAll('-', ':'));
   return address === undefined ? noName : recordsAnswer(addressRecord(labels.join('.'), address, type));
 }
 

@@ -27,7 +27,7 @@ export function canonicalIp(address: string): string | undefined {
  * Like `canonicalIp`, for an address inside a queried name. Rejects IPv4 octets with leading zeros, which are
  * only accepted in stored objects.
  */
-export function queriedAddress(text: string): string | undefined {
+export function parseQueriedIp(text: string): string | undefined {
   return /(^|\.)0\d/.test(text) && text.includes('.') ? undefined : canonicalIp(text);
 }
 

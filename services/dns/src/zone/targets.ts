@@ -54,12 +54,12 @@ function stripUnderscore(label = ''): string {
   return label.replace(/^_/, '');
 }
 
-function matchesPort(port: { name?: string; protocol?: string }, requested: PortName | undefined): boolean {
+function matchesPort(port: { name?: string; protocol?: string }, requestedPort: PortName | undefined): boolean {
   return (
-    requested === undefined ||
-    (requested.name !== '' &&
-      port.name === requested.name &&
-      (port.protocol ?? 'TCP').toLowerCase() === requested.protocol)
+    requestedPort === undefined ||
+    (requestedPort.name !== '' &&
+      port.name === requestedPort.name &&
+      (port.protocol ?? 'TCP').toLowerCase() === requestedPort.protocol)
   );
 }
 
@@ -80,32 +80,32 @@ function normalizeDomain(text: string): string | undefined {
 
 function clusterIpTargets(
   serviceLabels: Service,
-  requested: PortName | undefined,
+  requestedPort: PortName | undefined,
   labels: readonly string[],
 ): Target[] {
   return (serviceLabels.spec?.ports ?? [])
-    .filter((port) => matchesPort(port, requested))
+    .filter((port) => matchesPort(port, requestedPort))
     .flatMap(({ port }) => clusterIpsOf(serviceLabels).map((address) => ({ labels, address, port })));
 }
 
 function sliceTargets(
   { endpoints = [], ports = [] }: EndpointSlice,
-  requested: { readonly host: string | undefined; readonly port: PortName | undefined },
+  filter: { readonly host: string | undefined; readonly port: PortName | undefined },
   service: readonly string[],
 ): Target[] {
   // An invalid port becomes undefined, so it gets no SRV record. The API accepts any number as the port of a
   // slice, but a record has 16 bits for it.
   const portNumbers = ports
-    .filter((port) => matchesPort(port, requested.port))
+    .filter((port) => matchesPort(port, filter.port))
     .map(({ port }) => (port !== undefined && port >= 0 && port <= 65_535 ? port : undefined));
   // A headless Service may have no ports. Its endpoints still get address records.
-  if (ports.length === 0 && requested.port === undefined) portNumbers.push(undefined);
+  if (ports.length === 0 && filter.port === undefined) portNumbers.push(undefined);
   return endpoints.filter(isReady).flatMap((endpoint) =>
     endpoint.addresses.flatMap((text) => {
       const address = canonicalIp(text) ?? normalizeDomain(text);
       if (address === undefined) return [];
       const host = hostOf(endpoint, address);
-      if (requested.host !== undefined && requested.host !== host) return [];
+      if (filter.host !== undefined && filter.host !== host) return [];
       return portNumbers.map((port) => ({ labels: [host, ...service], address, port }));
     }),
   );

@@ -3,14 +3,14 @@ import { noBytes, type WireService } from '@kubelab/wire';
 import { propertiesOf } from '@kubelab/world/helpers';
 import { hashBytes, withHash } from '../bolt/with-hash.js';
 import type { EtcdServer } from '../etcd-server.js';
-import { refuseAccess } from '../server/wire/access.js';
+import { checkMethodAccess } from '../server/wire/access.js';
 import { backupMethods } from './contract.js';
 
 /** Serves snapshots for `kubelab backup`. */
 export function snapshotService(server: EtcdServer): WireService {
   return {
     authorize: (peer, method) => {
-      const accessError = refuseAccess(peer, method);
+      const accessError = checkMethodAccess(peer, method);
       if (accessError !== undefined) throw toWireError(accessError);
     },
     stream: {

@@ -28,12 +28,12 @@ export function serveWithoutStore(
   { name, listen, tls, debug }: ComponentConfig,
   services: readonly WireService[],
 ): Promise<WireServer> {
-  const refuse = () => {
+  const throwUnavailable = () => {
     throw new WireError('unavailable', `${name} takes no part in the store`, { retryable: true });
   };
   const unavailableStore: WireService = {
-    unary: Object.fromEntries(storeMethods.map((method) => [method, refuse])),
-    stream: { 'store.watch': refuse, [backupMethods.snapshot]: refuse },
+    unary: Object.fromEntries(storeMethods.map((method) => [method, throwUnavailable])),
+    stream: { 'store.watch': throwUnavailable, [backupMethods.snapshot]: throwUnavailable },
     datagram: { 'raft.message': () => undefined },
   };
   return serveWire(context, { address: listen, tls, services: [...services, unavailableStore, debug] });

@@ -62,13 +62,13 @@ export const user = protobuf.message({
   options: protobuf.packedReader(4, () => userOptions),
 });
 
-const permission = protobuf.message({
+const permissionCodec = protobuf.message({
   type: protobuf.choice(1, ['read', 'write', 'readWrite']),
   key: protobuf.bytes(2),
   rangeEnd: protobuf.optionalBytes(3),
 });
 
-export const role = protobuf.message({
+export const roleCodec = protobuf.message({
   name: protobuf.text(1),
-  permissions: protobuf.messageList(2, () => permission),
+  permissions: protobuf.messageList(2, () => permissionCodec),
 });

@@ -37,7 +37,7 @@ export interface Meta {
   readonly root: number;
   readonly freelist: number;
   /** Number of pages. */
-  readonly pages: number;
+  readonly pageCount: number;
   readonly transaction: number;
 }
 
@@ -72,7 +72,7 @@ export function writeMeta(target: Buffer, offset: number, meta: Meta): void {
   writeUint64(target, offset + 16, meta.root);
   writeUint64(target, offset + 24, 0);
   writeUint64(target, offset + 32, meta.freelist);
-  writeUint64(target, offset + 40, meta.pages);
+  writeUint64(target, offset + 40, meta.pageCount);
   writeUint64(target, offset + 48, meta.transaction);
   target.writeBigUInt64LE(fnv64a(target.subarray(offset, offset + checksumOffset)), offset + checksumOffset);
 }
@@ -88,7 +88,7 @@ export function readMeta(bytes: Buffer): Meta | undefined {
     // 2^64 - 1 means that the file has no freelist, and bbolt rebuilds it when it opens the file. The reader
     // ignores the freelist.
     freelist: Number(bytes.readBigUInt64LE(32)),
-    pages: readUint64(bytes, 40),
+    pageCount: readUint64(bytes, 40),
     transaction: readUint64(bytes, 48),
   };
 }

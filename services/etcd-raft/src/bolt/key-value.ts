@@ -32,7 +32,7 @@ const keyValueCodec = protobuf.message({
   trace: protobuf.bytes(traceField),
 });
 
-export function revisionKey(main: number): Buffer {
+export function encodeRevisionKey(main: number): Buffer {
   const key = Buffer.alloc(revisionBytes);
   writeRevisionKey(key, 0, { main, sub: 0, deleted: false });
   return key;

@@ -16,7 +16,7 @@ export interface EntryBatch {
 /** Keys must be in ascending byte order across all batches. */
 export interface BoltBucket {
   readonly name: string;
-  readonly pieces: readonly EntryBatch[];
+  readonly batches: readonly EntryBatch[];
 }
 
 /**
@@ -50,7 +50,7 @@ export class LeafPacker {
   }
 }
 
-export function pagesFor(bytes: number): number {
+export function countPages(bytes: number): number {
   return Math.ceil(bytes / pageBytes);
 }
 
@@ -68,16 +68,16 @@ export interface BucketLayout {
 export class BucketPlanner {
   readonly #packer = new LeafPacker();
   #leafCount = 0;
-  #pages = 0;
+  #leafPages = 0;
   #longestKeyBytes = 0;
 
-  add(piece: EntryBatch): void {
-    for (let index = 0; index < piece.length; index += 1) {
-      const keyBytes = piece.keyBytes(index);
+  add(batch: EntryBatch): void {
+    for (let index = 0; index < batch.length; index += 1) {
+      const keyBytes = batch.keyBytes(index);
       if (keyBytes > keyBytesMax)
         throw new BoltError(`a key of ${keyBytes} bytes: snapshots hold keys of up to ${keyBytesMax}`);
       if (keyBytes > this.#longestKeyBytes) this.#longestKeyBytes = keyBytes;
-      const bytes = keyBytes + piece.valueBytes(index);
+      const bytes = keyBytes + batch.valueBytes(index);
       if (!this.#packer.fits(bytes)) this.#endLeaf();
       this.#packer.add(bytes);
     }
@@ -87,19 +87,19 @@ export class BucketPlanner {
     this.#endLeaf();
     const elementBytesMax = elementBytes + this.#longestKeyBytes;
     const fanout = Math.max(fanoutMin, Math.floor((pageBytes - pageHeaderBytes) / elementBytesMax));
-    const branchPages = pagesFor(pageHeaderBytes + fanout * elementBytesMax);
+    const branchPages = countPages(pageHeaderBytes + fanout * elementBytesMax);
     const branchCounts: number[] = [];
     for (let nodeCount = this.#leafCount; nodeCount > 1; ) {
       nodeCount = Math.ceil(nodeCount / fanout);
       branchCounts.push(nodeCount);
     }
     const branchCount = branchCounts.reduce((sum, nodeCount) => sum + nodeCount, 0);
-    return { leafCount: this.#leafCount, branchCounts, branchPages, pages: this.#pages + branchCount * branchPages };
+    return { leafCount: this.#leafCount, branchCounts, branchPages, pages: this.#leafPages + branchCount * branchPages };
   }
 
   #endLeaf(): void {
     this.#leafCount += 1;
-    this.#pages += pagesFor(this.#packer.used);
+    this.#leafPages += countPages(this.#packer.used);
     this.#packer.clear();
   }
 }

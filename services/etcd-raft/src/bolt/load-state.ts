@@ -7,7 +7,7 @@ import { MvccStore } from '../mvcc/mvcc-store.js';
 import type { Version } from '../mvcc/version.js';
 import { isValidRange } from '../state/permissions.js';
 import { StoreState } from '../state/state-machine.js';
-import { alarmCodec, authKeys, bucketNames, leaseCodec, metaKeys, role, user } from './etcd-buckets.js';
+import { alarmCodec, authKeys, bucketNames, leaseCodec, metaKeys, roleCodec, user } from './etcd-buckets.js';
 import { BoltError } from './format.js';
 import { readRevisionKey, readVersion } from './key-value.js';
 import { type BoltReader, openBolt } from './reader.js';
@@ -18,7 +18,7 @@ import { hashBytes } from './with-hash.js';
  * length of the file shows whether there is a hash.
  */
 const pageAlignment = 512;
-const readBytes = 1 << 20;
+const readChunkBytes = 1 << 20;
 /** Password hashes that this store can check; see passwords.adapter.ts. */
 const supportedHash = /^(scrypt\$|$)/;
 
@@ -100,7 +100,7 @@ async function checkHash(
   const bytes = hasHash ? size - hashBytes : size;
   const hash = createHash('sha256');
   for (let offset = 0; offset < bytes; ) {
-    const chunk = await file.read(offset, Math.min(readBytes, bytes - offset));
+    const chunk = await file.read(offset, Math.min(readChunkBytes, bytes - offset));
     if (chunk.byteLength === 0) throw new BoltError(`${file.path} became shorter while it was read`);
     hash.update(chunk);
     offset += chunk.byteLength;
@@ -181,10 +181,10 @@ function loadAuth(
 ): readonly string[] {
   const unsupportedUsers: string[] = [];
   for (const [, value] of authData.roles) {
-    const { name, permissions } = role.decode(value);
+    const { name, permissions } = roleCodec.decode(value);
     throwIfRefused(auth.apply({ type: 'roleAdd', role: name }), `role ${name}`);
-    for (const { rangeEnd, ...point } of permissions) {
-      const permission = rangeEnd === undefined ? point : { ...point, rangeEnd };
+    for (const { rangeEnd, ...keyPermission } of permissions) {
+      const permission = rangeEnd === undefined ? keyPermission : { ...keyPermission, rangeEnd };
       // etcd 3.4 accepts empty ranges, which permit nothing.
       if (!isValidRange(permission)) continue;
       throwIfRefused(auth.apply({ type: 'roleGrantPermission', role: name, permission }), `role ${name}`);

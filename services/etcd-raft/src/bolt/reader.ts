@@ -50,8 +50,8 @@ export async function openBolt(file: Pick<DiskFile, 'path' | 'read'>, bytes: num
   }
   if (newestMeta === undefined)
     throw new BoltError(`${file.path} is no bbolt database, or its beginning is damaged`);
-  if (newestMeta.pages * newestMeta.pageBytes > bytes)
-    throw new BoltError(`${file.path} is cut off: ${bytes} bytes of ${newestMeta.pages} pages`);
+  if (newestMeta.pageCount * newestMeta.pageBytes > bytes)
+    throw new BoltError(`${file.path} is cut off: ${bytes} bytes of ${newestMeta.pageCount} pages`);
   return new BoltReader(file, newestMeta);
 }
 
@@ -121,7 +121,7 @@ export class BoltReader {
 
   async *#walkLeaves(page: number, depth: number): AsyncGenerator<readonly LeafElement[], void, undefined> {
     if (depth > depthMax) throw this.#corruptionError(`page ${page} lies deeper than ${depthMax}`);
-    const bytes = await this.#page(page);
+    const bytes = await this.#readPage(page);
     const header = readPageHeader(bytes);
     if (header.kind === pageKinds.leaf) {
       yield this.#parseLeaf(bytes, header);
@@ -155,13 +155,13 @@ export class BoltReader {
   }
 
   /** Reads a page with its overflow. */
-  async #page(page: number): Promise<Buffer> {
-    const { pageBytes, pages } = this.#meta;
-    if (page < 2 || page >= pages) throw this.#corruptionError(`there is no page ${page}`);
+  async #readPage(page: number): Promise<Buffer> {
+    const { pageBytes, pageCount } = this.#meta;
+    if (page < 2 || page >= pageCount) throw this.#corruptionError(`there is no page ${page}`);
     const firstPage = await this.#read(page * pageBytes, pageBytes);
     const header = readPageHeader(firstPage);
     const bytes = (header.overflowPages + 1) * pageBytes;
-    if (header.page !== page || page + header.overflowPages >= pages || bytes > nodeBytesMax)
+    if (header.page !== page || page + header.overflowPages >= pageCount || bytes > nodeBytesMax)
       throw this.#corruptionError(`page ${page} has the head of page ${header.page} and ${header.overflowPages} more`);
     return header.overflowPages === 0 ? firstPage : this.#read(page * pageBytes, bytes);
   }

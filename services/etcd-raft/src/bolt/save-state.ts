@@ -10,15 +10,15 @@ import {
   clusterVersion,
   leaseCodec,
   metaKeys,
-  role,
+  roleCodec,
   user,
 } from './etcd-buckets.js';
-import { revisionKey, tracedKeyValueBytes, writeTracedKeyValue } from './key-value.js';
+import { encodeRevisionKey, tracedKeyValueBytes, writeTracedKeyValue } from './key-value.js';
 import type { BoltBucket, EntryBatch } from './layout.js';
 import { planBolt, writeBolt } from './writer.js';
 
 /** Number of entries to process per turn of the event loop. */
-const pieceLength = 2048;
+const batchLength = 2048;
 
 export interface SavedState {
   readonly bytes: number;
@@ -80,10 +80,10 @@ function buildBuckets(state: StoreState, view: StoreView): readonly BoltBucket[]
   const compactionKeys = compactRevision === 0 ? [] : [metaKeys.scheduledCompaction, metaKeys.finishedCompaction];
   const { auth } = state;
   return [
-    { name: bucketNames.keys, pieces: view.pieces.map((piece) => new VersionPiece(piece, view)) },
+    { name: bucketNames.keys, batches: view.segments.map((piece) => new VersionPiece(piece, view)) },
     buildBucket(bucketNames.meta, [
       [metaKeys.consistentIndex, uint64(BigInt(appliedIndex))],
-      ...compactionKeys.map((key) => [key, revisionKey(compactRevision)] as const),
+      ...compactionKeys.map((key) => [key, encodeRevisionKey(compactRevision)] as const),
     ]),
     buildBucket(bucketNames.leases, leaseEntries(state)),
     buildBucket(
@@ -95,7 +95,7 @@ function buildBuckets(state: StoreState, view: StoreView): readonly BoltBucket[]
       [authKeys.revision, uint64(BigInt(auth.revision))],
     ]),
     buildBucket(bucketNames.users, userEntries(state)),
-    buildBucket(bucketNames.roles, roles(state)),
+    buildBucket(bucketNames.roles, roleEntries(state)),
     buildBucket(bucketNames.members, memberEntries(state)),
     buildBucket(bucketNames.removedMembers, []),
     buildBucket(bucketNames.cluster, [['clusterVersion', Buffer.from(clusterVersion)]]),
@@ -122,10 +122,10 @@ function userEntries({ auth }: StoreState): readonly Entry[] {
 }
 
 /** The role root allows everything, so its permissions are not written. */
-function roles({ auth }: StoreState): readonly Entry[] {
-  return auth.roles().map((name) => {
-    const permissions = name === rootName ? [] : (auth.role(name)?.permissions ?? []);
-    return [name, role.encode({ name, permissions })];
+function roleEntries({ auth }: StoreState): readonly Entry[] {
+  return auth.roleNames().map((name) => {
+    const permissions = name === rootName ? [] : (auth.getRole(name)?.permissions ?? []);
+    return [name, roleCodec.encode({ name, permissions })];
   });
 }
 
@@ -149,10 +149,10 @@ export function buildBucket(name: string, entries: readonly Entry[]): BoltBucket
   const sorted = entries
     .map(([key, value]) => [typeof key === 'string' ? Buffer.from(key) : key, value] as const)
     .sort(([a], [b]) => Buffer.compare(a, b));
-  const pieces: EntryBatch[] = [];
-  for (let index = 0; index < sorted.length; index += pieceLength)
-    pieces.push(entryBatch(sorted.slice(index, index + pieceLength)));
-  return { name, pieces };
+  const batches: EntryBatch[] = [];
+  for (let index = 0; index < sorted.length; index += batchLength)
+    batches.push(entryBatch(sorted.slice(index, index + batchLength)));
+  return { name, batches };
 }
 
 function entryBatch(entries: readonly (readonly [Uint8Array, Uint8Array])[]): EntryBatch {

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 
 /** The length of the SHA-256 hash at the end of an etcd snapshot file. */
 export const hashBytes = 32;
-const pieceBytesMax = 1 << 20;
+const chunkBytesMax = 1 << 20;
 
 /**
  * Yields a snapshot file: the database in chunks that fit into an RPC message, followed by its SHA-256 hash.
@@ -12,8 +12,8 @@ export async function* withHash(chunks: AsyncIterable<Uint8Array>): AsyncGenerat
   const hash = createHash('sha256');
   for await (const chunk of chunks) {
     hash.update(chunk);
-    for (let offset = 0; offset < chunk.byteLength; offset += pieceBytesMax)
-      yield Buffer.from(chunk.subarray(offset, offset + pieceBytesMax));
+    for (let offset = 0; offset < chunk.byteLength; offset += chunkBytesMax)
+      yield Buffer.from(chunk.subarray(offset, offset + chunkBytesMax));
   }
   yield hash.digest();
 }

@@ -18,7 +18,7 @@ import {
   BucketPlanner,
   type EntryBatch,
   LeafPacker,
-  pagesFor,
+  countPages,
 } from './layout.js';
 
 const chunkBytes = 64 * pageBytes;
@@ -27,7 +27,7 @@ const reservedPages = 3;
 
 interface PlannedBucket extends BucketLayout {
   readonly name: string;
-  readonly pieces: readonly EntryBatch[];
+  readonly batches: readonly EntryBatch[];
   readonly firstPage: number;
   readonly root: number;
 }
@@ -45,25 +45,25 @@ export async function planBolt(
   yieldToEventLoop: () => Promise<void>,
 ): Promise<BoltPlan> {
   let page = reservedPages;
-  const planned: PlannedBucket[] = [];
-  for (const { name, pieces } of buckets.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
+  const plannedBuckets: PlannedBucket[] = [];
+  for (const { name, batches } of buckets.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
     const planner = new BucketPlanner();
-    for (const piece of pieces) {
-      planner.add(piece);
+    for (const batch of batches) {
+      planner.add(batch);
       await yieldToEventLoop();
     }
     const layout = planner.finish();
     const firstPage = page;
     page += layout.pages;
     const top = layout.branchCounts.length === 0 ? layout.pages : layout.branchPages;
-    planned.push({ ...layout, name, pieces, firstPage, root: page - top });
+    plannedBuckets.push({ ...layout, name, batches, firstPage, root: page - top });
   }
   const root = page;
   const rootPlanner = new BucketPlanner();
-  rootPlanner.add(rootBucketPiece(planned));
+  rootPlanner.add(rootBucketBatch(plannedBuckets));
   const { pages } = rootPlanner.finish();
   page += pages;
-  return { bytes: page * pageBytes, pages: page, root, buckets: planned };
+  return { bytes: page * pageBytes, pages: page, root, buckets: plannedBuckets };
 }
 
 /**
@@ -74,7 +74,7 @@ export async function planBolt(
 export function* writeBolt(plan: BoltPlan): Generator<Uint8Array, void, undefined> {
   yield encodeReservedPages(plan);
   for (const bucket of plan.buckets) yield* encodeBucket(bucket);
-  const root = rootBucketPiece(plan.buckets);
+  const root = rootBucketBatch(plan.buckets);
   const leaf = new Leaf(bucketFlag);
   for (let at = 0; at < root.length; at += 1) leaf.add(root, at, root.keyBytes(at), root.valueBytes(at));
   const target = Buffer.alloc(leaf.bytes);
@@ -82,11 +82,11 @@ export function* writeBolt(plan: BoltPlan): Generator<Uint8Array, void, undefine
   yield target;
 }
 
-function encodeReservedPages({ root, pages }: BoltPlan): Buffer {
+function encodeReservedPages({ root, pages: pageCount }: BoltPlan): Buffer {
   const target = Buffer.alloc(reservedPages * pageBytes);
   for (const page of [0, 1]) {
     writePageHeader(target, page * pageBytes, { page, kind: pageKinds.meta, elementCount: 0, overflowPages: 0 });
-    const meta = { pageBytes, root, freelist: 2, pages, transaction: page };
+    const meta = { pageBytes, root, freelist: 2, pageCount, transaction: page };
     writeMeta(target, page * pageBytes + pageHeaderBytes, meta);
   }
   writePageHeader(target, 2 * pageBytes, { page: 2, kind: pageKinds.freelist, elementCount: 0, overflowPages: 0 });
@@ -94,7 +94,7 @@ function encodeReservedPages({ root, pages }: BoltPlan): Buffer {
 }
 
 /** The entries of the root bucket, which lists all other buckets. */
-function rootBucketPiece(buckets: readonly PlannedBucket[]): EntryBatch {
+function rootBucketBatch(buckets: readonly PlannedBucket[]): EntryBatch {
   const bucketKeys = buckets.map(({ name }) => Buffer.from(name));
   return {
     length: buckets.length,
@@ -125,16 +125,16 @@ function* encodeBucket(bucket: PlannedBucket): Generator<Uint8Array, void, undef
     leaf.clear();
     return fullChunk;
   };
-  for (const piece of bucket.pieces) {
-    const { length } = piece;
+  for (const batch of bucket.batches) {
+    const { length } = batch;
     for (let at = 0; at < length; at += 1) {
-      const keyBytes = piece.keyBytes(at);
-      const valueBytes = piece.valueBytes(at);
+      const keyBytes = batch.keyBytes(at);
+      const valueBytes = batch.valueBytes(at);
       if (!leaf.fits(keyBytes + valueBytes)) {
         const fullChunk = flushLeaf();
         if (fullChunk !== undefined) yield fullChunk;
       }
-      leaf.add(piece, at, keyBytes, valueBytes);
+      leaf.add(batch, at, keyBytes, valueBytes);
     }
   }
   const lastLeafChunk = flushLeaf();
@@ -146,7 +146,7 @@ function* encodeBucket(bucket: PlannedBucket): Generator<Uint8Array, void, undef
       const to = Math.floor(((at + 1) * nodes.length) / branchCount);
       const fullChunk = chunkBuffer.reserve(bucket.branchPages * pageBytes);
       if (fullChunk !== undefined) yield fullChunk;
-      writeBranch(chunkBuffer, nodes, { from, to, page, pages: bucket.branchPages });
+      writeBranch(chunkBuffer, nodes, { from, to, page, pageCount: bucket.branchPages });
       chunkBuffer.advance(bucket.branchPages * pageBytes);
       parentLevel.add(nodes.keyAt(from), page);
       page += bucket.branchPages;
@@ -165,35 +165,35 @@ interface Branch {
   readonly to: number;
   readonly page: number;
   /** Number of pages. If the keys are short, the last pages stay empty. */
-  readonly pages: number;
+  readonly pageCount: number;
 }
 
 function writeBranch(
   { target, offset: start }: Pick<ChunkBuffer, 'target' | 'offset'>,
   nodes: TreeLevel,
-  { from, to, page, pages }: Branch,
+  { from, to, page, pageCount }: Branch,
 ): void {
   const elementCount = to - from;
-  writePageHeader(target, start, { page, kind: pageKinds.branch, elementCount, overflowPages: pages - 1 });
+  writePageHeader(target, start, { page, kind: pageKinds.branch, elementCount, overflowPages: pageCount - 1 });
   let elementOffset = start + pageHeaderBytes;
   let dataOffset = elementOffset + elementCount * elementBytes;
   for (let at = from; at < to; at += 1) {
     const key = nodes.keyAt(at);
     target.writeUInt32LE(dataOffset - elementOffset, elementOffset);
     target.writeUInt32LE(key.byteLength, elementOffset + 4);
-    writeUint64(target, elementOffset + 8, nodes.page(at));
+    writeUint64(target, elementOffset + 8, nodes.pageAt(at));
     target.set(key, dataOffset);
     dataOffset += key.byteLength;
     elementOffset += elementBytes;
   }
-  target.fill(0, dataOffset, start + pages * pageBytes);
+  target.fill(0, dataOffset, start + pageCount * pageBytes);
 }
 
 /** The entries of the current leaf. */
 class Leaf {
   readonly #flags: number;
   readonly #packer = new LeafPacker();
-  readonly #pieces: EntryBatch[] = [];
+  readonly #batches: EntryBatch[] = [];
   readonly #indexesInBatch: number[] = [];
   readonly #keyBytes: number[] = [];
   readonly #valueBytes: number[] = [];
@@ -204,16 +204,16 @@ class Leaf {
 
   /** Size including overflow pages. */
   get bytes(): number {
-    return pagesFor(this.#packer.used) * pageBytes;
+    return countPages(this.#packer.used) * pageBytes;
   }
 
   fits(bytes: number): boolean {
     return this.#packer.fits(bytes);
   }
 
-  add(piece: EntryBatch, at: number, keyBytes: number, valueBytes: number): void {
+  add(batch: EntryBatch, at: number, keyBytes: number, valueBytes: number): void {
     this.#packer.add(keyBytes + valueBytes);
-    this.#pieces.push(piece);
+    this.#batches.push(batch);
     this.#indexesInBatch.push(at);
     this.#keyBytes.push(keyBytes);
     this.#valueBytes.push(valueBytes);
@@ -221,7 +221,7 @@ class Leaf {
 
   clear(): void {
     this.#packer.clear();
-    for (const list of [this.#pieces, this.#indexesInBatch, this.#keyBytes, this.#valueBytes])
+    for (const list of [this.#batches, this.#indexesInBatch, this.#keyBytes, this.#valueBytes])
       list.length = 0;
   }
 
@@ -239,7 +239,7 @@ class Leaf {
       target.writeUInt32LE(dataOffset - elementOffset, elementOffset + 4);
       target.writeUInt32LE(keyBytes, elementOffset + 8);
       target.writeUInt32LE(valueBytes, elementOffset + 12);
-      this.#pieces[index]?.write(this.#indexesInBatch[index] ?? 0, target, dataOffset);
+      this.#batches[index]?.write(this.#indexesInBatch[index] ?? 0, target, dataOffset);
       dataOffset += keyBytes + valueBytes;
       elementOffset += elementBytes;
     }
@@ -283,7 +283,7 @@ class TreeLevel {
     return this.#keys.subarray(at === 0 ? 0 : this.#keyEnds[at - 1], this.#keyEnds[at]);
   }
 
-  page(at: number): number {
+  pageAt(at: number): number {
     return this.#pages[at] ?? 0;
   }
 }

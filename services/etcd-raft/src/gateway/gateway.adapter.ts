@@ -12,7 +12,7 @@ import { type GrpcStatus, toGrpcStatus } from '@kubelab/store/etcd';
 import type { Telemetry } from '@kubelab/telemetry';
 import type { Address, Identity, TlsMaterial, World } from '@kubelab/world';
 import type { Caller, EtcdServer, KnownLeader } from '../etcd-server.js';
-import { refuseAccess } from '../server/wire/access.js';
+import { checkMethodAccess } from '../server/wire/access.js';
 import { extractCaller } from './caller.js';
 import type { ByteOutput, StreamGrpcHandler, UnaryGrpcHandler } from './calls.js';
 import { gatewayHandlers } from './index.js';
@@ -178,7 +178,7 @@ function beginCall(
  * detailed reason only goes to the log.
  */
 function checkAccess({ identity }: Caller, path: string, { telemetry }: Context): StoreError | undefined {
-  const error = refuseAccess(identity, path);
+  const error = checkMethodAccess(identity, path);
   if (error === undefined) return undefined;
   telemetry.log.warn({ error, path }, 'a client was refused: it may not use the store');
   return storeError('permissionDenied');

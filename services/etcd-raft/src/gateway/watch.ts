@@ -60,7 +60,7 @@ export class WatchSession {
    * with the lowest revision among those that have responded. Clients apply the response to all their
    * watches, so all of them must have reached its revision.
    */
-  #progress: { readonly pendingIds: Set<WatchId>; header: ResponseHeader | undefined } | undefined;
+  #progressRequest: { readonly pendingIds: Set<WatchId>; header: ResponseHeader | undefined } | undefined;
 
   constructor(server: EtcdServer, output: WatchOutput, caller: Caller) {
     this.#server = server;
@@ -77,17 +77,17 @@ export class WatchSession {
   close(): void {
     for (const { watch } of this.#watches.values()) watch?.cancel();
     this.#watches.clear();
-    this.#progress = undefined;
+    this.#progressRequest = undefined;
   }
 
   #createWatch(request: CreateRequest): void {
     const id = request.watchId === 0 ? this.#allocateId() : request.watchId;
     if (this.#watches.has(id)) {
-      this.#refuse('mvcc: duplicate watch ID provided on the WatchStream');
+      this.#rejectWatch('mvcc: duplicate watch ID provided on the WatchStream');
       return;
     }
     if (this.#watches.size >= watchesMax) {
-      this.#refuse(`more than ${watchesMax} watches on one stream`);
+      this.#rejectWatch(`more than ${watchesMax} watches on one stream`);
       return;
     }
     const openWatch: OpenWatch = { watch: undefined };
@@ -97,7 +97,7 @@ export class WatchSession {
     } catch (error) {
       this.#watches.delete(id);
       if (!(error instanceof StoreError)) throw error;
-      this.#refuse(grpcErrorText(error));
+      this.#rejectWatch(grpcErrorText(error));
     }
   }
 
@@ -123,8 +123,8 @@ export class WatchSession {
     this.#output.send({ header: watch.header, watchId: id, created: true });
     isCreatedSent = true;
     for (const sendCanceled of deferredCancels) sendCanceled();
-    if (this.#progress !== undefined && this.#watches.has(id)) {
-      this.#progress.pendingIds.add(id);
+    if (this.#progressRequest !== undefined && this.#watches.has(id)) {
+      this.#progressRequest.pendingIds.add(id);
       watch.requestProgress();
     }
     return watch;
@@ -139,8 +139,8 @@ export class WatchSession {
       this.#output.send({ header, watchId: id, events, fragment });
       return;
     }
-    const requested = this.#progress?.pendingIds.has(id) === true;
-    if (!requested) this.#output.send({ header, watchId: id });
+    const isRequested = this.#progressRequest?.pendingIds.has(id) === true;
+    if (!isRequested) this.#output.send({ header, watchId: id });
     else this.#recordProgress(id, header);
   }
 
@@ -161,25 +161,25 @@ export class WatchSession {
   }
 
   #requestProgress(): void {
-    if (this.#progress !== undefined) return;
+    if (this.#progressRequest !== undefined) return;
     const pendingIds = new Set(this.#watches.keys());
-    this.#progress = { pendingIds, header: undefined };
+    this.#progressRequest = { pendingIds, header: undefined };
     for (const { watch } of [...this.#watches.values()]) watch?.requestProgress();
-    if (pendingIds.size === 0) this.#progress = undefined;
+    if (pendingIds.size === 0) this.#progressRequest = undefined;
   }
 
   #recordProgress(id: WatchId, header: ResponseHeader | undefined): void {
-    const progress = this.#progress;
+    const progress = this.#progressRequest;
     if (progress === undefined || !progress.pendingIds.delete(id)) return;
     const lowestRevision = progress.header?.revision ?? Number.POSITIVE_INFINITY;
     if (header !== undefined && header.revision < lowestRevision) progress.header = header;
     if (progress.pendingIds.size > 0) return;
-    this.#progress = undefined;
+    this.#progressRequest = undefined;
     if (progress.header !== undefined) this.#output.send({ header: progress.header, watchId: noWatchId });
   }
 
   /** Like etcd, refuses a watch with a response that is both created and canceled, and refers to no watch. */
-  #refuse(cancelReason: string): void {
+  #rejectWatch(cancelReason: string): void {
     this.#output.send({
       header: this.#header,
       watchId: noWatchId,

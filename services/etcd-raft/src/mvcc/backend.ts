@@ -73,7 +73,7 @@ export interface Backend {
   /** Moves a body out of a sparse slab. */
   moveBody(version: Version): void;
   /** Compresses some of the bodies in memory. */
-  packNext?(): void;
+  compressNext?(): void;
   /** Returns free space to the operating system. */
   defragment(): Promise<void>;
   /** Resolves after everything committed is durable. */

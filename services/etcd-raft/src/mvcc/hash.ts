@@ -7,7 +7,7 @@ import type { Version } from './version.js';
  * in etcd's own database (key-value.ts), in the order of revisions.
  */
 export interface HashedVersions {
-  readonly pieces: readonly (readonly Version[])[];
+  readonly segments: readonly (readonly Version[])[];
   readonly isIncluded: (version: Version) => boolean;
   readonly readBody: (version: Version) => Uint8Array;
 }
@@ -35,11 +35,11 @@ export function createHashFilter(options: {
 /**
  * Computes the hash. Yields after each segment of the version log, so that the caller can let other work run.
  */
-export function* hashVersions({ pieces, isIncluded, readBody }: HashedVersions): Generator<void, number, undefined> {
+export function* hashVersions({ segments, isIncluded, readBody }: HashedVersions): Generator<void, number, undefined> {
   let crc = crc32c(Buffer.from('key'));
   let scratch = Buffer.allocUnsafe(4096);
-  for (const piece of pieces) {
-    for (const version of piece) {
+  for (const segment of segments) {
+    for (const version of segment) {
       if (!isIncluded(version)) continue;
       const keyBytes = revisionKeyBytes(version);
       const entryBytes = keyBytes + keyValueBytes(version);

@@ -60,7 +60,7 @@ interface WriteBatch {
    */
   state: { readonly value: BackendState | undefined } | undefined;
   readonly addedVersions: Set<Version>;
-  readonly removed: Version[];
+  readonly removedVersions: Version[];
   readonly meta: Map<string, Uint8Array | undefined>;
   /** Removes all earlier data first. */
   clearsDatabase: boolean;
@@ -68,7 +68,7 @@ interface WriteBatch {
 }
 
 function emptyBatch(): WriteBatch {
-  return { state: undefined, addedVersions: new Set(), removed: [], meta: new Map(), clearsDatabase: false, bytes: 0 };
+  return { state: undefined, addedVersions: new Set(), removedVersions: [], meta: new Map(), clearsDatabase: false, bytes: 0 };
 }
 
 /**
@@ -173,7 +173,7 @@ export class LmdbBackend implements Backend {
       if (version.slab !== undefined) this.#arena.free(version.slab, version.bodyLength);
       version.slab = undefined;
       if (this.#queue.some(({ addedVersions }) => addedVersions.delete(version))) continue;
-      batch.removed.push(version);
+      batch.removedVersions.push(version);
       this.#addQueuedBytes(batch, versionKeyBytes);
     }
     this.#writeSoon();
@@ -313,7 +313,7 @@ export class LmdbBackend implements Backend {
 
   /** Resolves when the transaction is durable. False if it was not executed. */
   #transaction(database: RootDatabase<Buffer, Buffer>, batch: WriteBatch): Promise<boolean> {
-    const { state, addedVersions, removed, meta } = batch;
+    const { state, addedVersions, removedVersions, meta } = batch;
     let bytes = 0;
     for (const version of addedVersions) bytes += recordBytes(version);
     // Allocate a new buffer, because the library holds on to it until it is written.
@@ -329,7 +329,7 @@ export class LmdbBackend implements Backend {
         database.put(versionKey(version), records.subarray(offset, end));
         offset = end;
       }
-      for (const version of removed) database.remove(versionKey(version));
+      for (const version of removedVersions) database.remove(versionKey(version));
       for (const [key, value] of meta)
         if (value === undefined) database.remove(metaKey(key));
         else database.put(metaKey(key), encodeMetaRecord(key, value));

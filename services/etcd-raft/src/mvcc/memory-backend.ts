@@ -70,8 +70,8 @@ export class MemoryBackend implements Backend {
     this.#arena.move(version);
   }
 
-  packNext(): void {
-    this.#arena.packNext();
+  compressNext(): void {
+    this.#arena.compressNext();
   }
 
   async defragment(): Promise<void> {

@@ -15,7 +15,7 @@ import type { Backend, BackendMeta, BackendState } from './backend.js';
 import { type HashedVersions, hashMeta, hashVersions, createHashFilter } from './hash.js';
 import { KeyIndex, nameBounds, now } from './key-index.js';
 import { type RangeResult, readRange } from './range.js';
-import { Readers } from './readers.js';
+import { ReaderTracker } from './readers.js';
 import { readSnapshot, type SnapshotOptions, writeSnapshot } from './snapshot.js';
 import { Sweeper } from './sweeper.js';
 import { validateRange } from './txn.js';
@@ -64,7 +64,7 @@ export class MvccStore {
   readonly watchHub: WatchHub;
   readonly #backend: Backend;
   readonly #leases: Leases;
-  readonly #readers: Readers;
+  readonly #readers: ReaderTracker;
   /** The state that transactions read and write. */
   readonly #txnTarget: TxnTarget;
   readonly #txnReader: TxnReader;
@@ -74,20 +74,20 @@ export class MvccStore {
   #compactRevision: number;
   #appliedIndex: number;
   readonly #sweeper: Sweeper;
-  #restoring = false;
+  #isRestoring = false;
   #isClosed = false;
 
   /** Loads the backend's state synchronously. If it is on disk, a million versions take some seconds. */
   constructor(options: MvccStoreOptions) {
     this.#backend = options.backend;
     this.#leases = options.leases;
-    this.#readers = new Readers(options.timers);
+    this.#readers = new ReaderTracker(options.timers);
     this.#sweeper = new Sweeper({
       backend: this.#backend,
       index: this.#keyIndex,
       log: this.#versionLog,
       readers: this.#readers,
-      isPaused: () => this.#isClosed || this.#restoring,
+      isPaused: () => this.#isClosed || this.#isRestoring,
     });
     this.#txnTarget = {
       currentVersion: (name) => this.#keyIndex.versionAt(name, now),
@@ -99,7 +99,7 @@ export class MvccStore {
         this.#addToIndexAndLog(version);
       },
     };
-    this.#txnReader = { refuse: (range) => this.#checkRange(range), read: (range) => this.#readRange(range) };
+    this.#txnReader = { checkRange: (range) => this.#checkRange(range), read: (range) => this.#readRange(range) };
     const { state, versions } = options.backend.load();
     for (const version of versions) this.#addToIndexAndLog(version);
     this.#revision = state.revision;
@@ -194,7 +194,7 @@ export class MvccStore {
 
   /**
    * Discards the history before `revision`. Returns the errors `compacted` and `futureRevision` like etcd.
-   * Takes effect immediately; `physicallyCompacted` waits until the space is freed.
+   * Takes effect immediately; `waitForCompaction` waits until the space is freed.
    */
   compact(revision: number): { readonly revision: number } | StoreError {
     if (revision > this.#revision) return storeError('futureRevision');
@@ -204,13 +204,13 @@ export class MvccStore {
   }
 
   /** Resolves when the space of all compactions up to the last commit() is free. */
-  physicallyCompacted(): Promise<void> {
+  waitForCompaction(): Promise<void> {
     return this.#sweeper.waitUntilIdle();
   }
 
   /** Compresses about 1 MiB of the bodies in memory. Call it periodically. */
-  packNext(): void {
-    this.#backend.packNext?.();
+  compressNext(): void {
+    this.#backend.compressNext?.();
   }
 
   range(request: RangeRequest): RangeResult | StoreError {
@@ -249,8 +249,8 @@ export class MvccStore {
    * first loads the leases themselves.
    */
   attachLeases(): void {
-    for (const piece of this.#versionLog.pieces())
-      for (const { name, lease, supersededAt } of piece)
+    for (const segment of this.#versionLog.segments())
+      for (const { name, lease, supersededAt } of segment)
         if (lease !== 0n && supersededAt === 0) this.#leases.attach(Buffer.from(name, 'latin1'), lease);
   }
 
@@ -268,7 +268,7 @@ export class MvccStore {
    */
   snapshot(options?: SnapshotOptions): IterableIterator<Uint8Array> {
     const readBody = (version: Version) => this.#readBody(version);
-    const parts = { state: this.#currentState(), meta: this.meta.entries(''), pieces: this.#versionLog.pieces() };
+    const parts = { state: this.#currentState(), meta: this.meta.entries(''), segments: this.#versionLog.segments() };
     const chunks = writeSnapshot(parts, readBody, options);
     return this.#readers.holdWhileIterating(chunks);
   }
@@ -285,7 +285,7 @@ export class MvccStore {
       if (generation !== this.#readers.generation) throw storeError('unavailable');
       return this.#readBody(version);
     };
-    return { state: this.#currentState(), pieces: this.#versionLog.pieces(), readBody, release };
+    return { state: this.#currentState(), segments: this.#versionLog.segments(), readBody, release };
   }
 
   /**
@@ -294,13 +294,13 @@ export class MvccStore {
    * enough. Afterwards the caller loads its state from meta and calls attachLeases().
    */
   async restore(chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<void> {
-    this.#restoring = true;
+    this.#isRestoring = true;
     this.#readers.abortAll();
     this.watchHub.pause();
-    await this.physicallyCompacted();
+    await this.waitForCompaction();
     this.#clear();
     const { meta } = this;
-    const restored = await readSnapshot(chunks, {
+    const restoredState = await readSnapshot(chunks, {
       addMeta: (key, value) => meta.put(key, value),
       version: (version, body) => {
         this.#backend.add(version, [body]);
@@ -316,14 +316,14 @@ export class MvccStore {
       this.#backend.commit(undefined);
       throw error;
     });
-    this.#revision = restored.revision;
-    this.#compactRevision = restored.compactRevision;
-    this.#sweeper.restored(restored.compactRevision);
-    this.#appliedIndex = restored.appliedIndex;
+    this.#revision = restoredState.revision;
+    this.#compactRevision = restoredState.compactRevision;
+    this.#sweeper.resetAfterRestore(restoredState.compactRevision);
+    this.#appliedIndex = restoredState.appliedIndex;
     this.#backend.commit(this.#currentState());
     await this.#backend.settled();
-    this.#restoring = false;
-    this.watchHub.restored();
+    this.#isRestoring = false;
+    this.watchHub.resumeAfterRestore();
   }
 
   /** Hash of versions and meta without compacted versions. Equal on members that applied the same entries. */
@@ -354,7 +354,7 @@ export class MvccStore {
 
   /** Moves bodies out of sparse memory, and lets the backend free space. */
   async defragment(): Promise<void> {
-    await this.physicallyCompacted();
+    await this.waitForCompaction();
     await this.#sweeper.drainSparseSlabs();
     await this.#backend.defragment();
   }
@@ -364,7 +364,7 @@ export class MvccStore {
     this.#isClosed = true;
     this.#readers.abortAll();
     this.watchHub.close(reason);
-    await this.physicallyCompacted();
+    await this.waitForCompaction();
     await this.#backend.close();
   }
 
@@ -379,7 +379,7 @@ export class MvccStore {
   }
 
   #checkNotRestoring(): StoreError | undefined {
-    return this.#restoring ? storeError('unavailable') : undefined;
+    return this.#isRestoring ? storeError('unavailable') : undefined;
   }
 
   #throwIfRestoring(): void {
@@ -439,7 +439,7 @@ export class MvccStore {
   } {
     const compactRevision = this.#compactRevision;
     const isIncluded = createHashFilter({ revision, compactRevision, isEmpty: !this.#keyIndex.hasKeysAt(revision) });
-    const hashInput = { pieces: this.#versionLog.pieces(), isIncluded, readBody: (version: Version) => this.#readBody(version) };
+    const hashInput = { segments: this.#versionLog.segments(), isIncluded, readBody: (version: Version) => this.#readBody(version) };
     return { hashInput, result: { revision, compactRevision } };
   }
 }
@@ -447,7 +447,7 @@ export class MvccStore {
 /** Everything that the store contains at one moment. */
 export interface StoreView {
   readonly state: BackendState;
-  readonly pieces: readonly (readonly Version[])[];
+  readonly segments: readonly (readonly Version[])[];
   /** The concatenation of key, value and trace context. */
   readBody(version: Version): Uint8Array;
   release(): void;

@@ -25,7 +25,7 @@ export function readRange(
   const limit = request.limit === undefined || request.limit <= 0 ? Number.POSITIVE_INFINITY : request.limit;
   const { sortTarget = 'key', sortOrder = 'none' } = request;
   const inKeyOrder = sortTarget === 'key' && sortOrder !== 'descend';
-  const matchesFilter = revisionFilter(request);
+  const matchesFilter = createRevisionFilter(request);
   // One key beyond the limit is enough to set `more`.
   const readMax = inKeyOrder ? limit + 1 : Number.POSITIVE_INFINITY;
   const matches: Version[] = [];
@@ -53,14 +53,14 @@ function readKey(
 ): RangeResult {
   const version = index.versionAt(keyName(request.key), revision);
   if (version === undefined) return { kvs: [], more: false, count: 0 };
-  if (request.countOnly === true || revisionFilter(request)?.(version) === false)
+  if (request.countOnly === true || createRevisionFilter(request)?.(version) === false)
     return { kvs: [], more: false, count: 1 };
   const kv = toKv(version);
   return { kvs: [request.keysOnly === true ? withoutValue(kv) : kv], more: false, count: 1 };
 }
 
 /** Returns undefined if the request accepts all keys. */
-function revisionFilter(request: RangeRequest): ((version: Version) => boolean) | undefined {
+function createRevisionFilter(request: RangeRequest): ((version: Version) => boolean) | undefined {
   const { minModRevision = 0, maxModRevision = 0, minCreateRevision = 0, maxCreateRevision = 0 } = request;
   if (minModRevision === 0 && maxModRevision === 0 && minCreateRevision === 0 && maxCreateRevision === 0)
     return undefined;

@@ -6,7 +6,7 @@ import type { Timers } from '@kubelab/world';
  * hashes and snapshots. While there are readers, compaction frees nothing. When the state is replaced, all
  * such work is aborted.
  */
-export class Readers {
+export class ReaderTracker {
   readonly #timers: Pick<Timers, 'setImmediate'>;
   #readerCount = 0;
   #waiters: (() => void)[] = [];

@@ -15,7 +15,7 @@ const sharedBodyBytesMax = slabBytesMax / 4;
  * An arena above this size compresses no slabs, because scattered reads would have to decompress too much
  * data.
  */
-const packedArenaBytesMax = 64 * slabBytesMax;
+const compressibleBytesMax = 64 * slabBytesMax;
 
 /**
  * A block of memory that contains the bodies of many versions. It is written once and never overwritten, so a
@@ -63,7 +63,7 @@ export class Slab {
    * Compresses a full slab, if that halves it. Returns false if the slab is small, or if compression was
    * already tried.
    */
-  pack(): boolean {
+  compress(): boolean {
     if (!this.#mayCompress) return false;
     this.#mayCompress = false;
     const packed = new PackedBytes(this.bytes.subarray(0, this.used));
@@ -140,9 +140,9 @@ export class Arena {
   }
 
   /** Compresses a full slab that was not read since the last call. Returns false if there is none. */
-  packNext(): boolean {
+  compressNext(): boolean {
     const coldSlabs = [...this.#slabs].filter((slab) => slab.releaseIfCold() && slab !== this.#currentSlab);
-    return this.#bytes <= packedArenaBytesMax && coldSlabs.some((slab) => slab.pack());
+    return this.#bytes <= compressibleBytesMax && coldSlabs.some((slab) => slab.compress());
   }
 
   clear(): void {

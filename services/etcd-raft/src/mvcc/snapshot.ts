@@ -28,7 +28,7 @@ const frameKinds = { state: 1, meta: 2, versions: 3, end: 4 } as const;
 export interface SnapshotParts {
   readonly state: BackendState;
   readonly meta: readonly (readonly [string, Uint8Array])[];
-  readonly pieces: readonly (readonly Version[])[];
+  readonly segments: readonly (readonly Version[])[];
 }
 
 export interface SnapshotOptions {
@@ -40,7 +40,7 @@ export interface SnapshotOptions {
 }
 
 export function* writeSnapshot(
-  { state, meta, pieces }: SnapshotParts,
+  { state, meta, segments }: SnapshotParts,
   readBody: (version: Version) => Uint8Array,
   { reusesMemory = false }: SnapshotOptions = {},
 ): Generator<Uint8Array, void, undefined> {
@@ -65,8 +65,8 @@ export function* writeSnapshot(
   let versions = 0;
   let framed = Buffer.alloc(0);
   let used = frameHeaderBytes;
-  for (const piece of pieces)
-    for (const version of piece) {
+  for (const segment of segments)
+    for (const version of segment) {
       if (version.isCompactedAt(compactRevision)) continue;
       const bytes = recordBytes(version);
       if (used + 4 + bytes > framed.byteLength) {

@@ -1,13 +1,13 @@
 import type { Backend } from './backend.js';
 import type { KeyIndex } from './key-index.js';
-import type { Readers } from './readers.js';
+import type { ReaderTracker } from './readers.js';
 import type { VersionLog } from './version-log.js';
 
 interface SweeperDependencies {
   readonly backend: Backend;
   readonly index: KeyIndex;
   readonly log: VersionLog;
-  readonly readers: Readers;
+  readonly readers: ReaderTracker;
   /** No sweep begins while this is true. */
   readonly isPaused: () => boolean;
 }
@@ -40,7 +40,7 @@ export class Sweeper {
   }
 
   /** Called after a snapshot has replaced the store's state, which leaves nothing to free. */
-  restored(compactRevision: number): void {
+  resetAfterRestore(compactRevision: number): void {
     this.#targetRevision = compactRevision;
     this.#freedRevision = compactRevision;
   }
@@ -75,9 +75,9 @@ export class Sweeper {
     const { backend, log, readers } = this.#dependencies;
     const { generation } = readers;
     if (!backend.sparse) return;
-    for (const piece of log.pieces()) {
+    for (const segment of log.segments()) {
       if (generation !== readers.generation) return;
-      for (const version of piece) backend.moveBody(version);
+      for (const version of segment) backend.moveBody(version);
       await readers.nextTurn();
     }
   }

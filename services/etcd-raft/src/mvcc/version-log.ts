@@ -39,7 +39,7 @@ export class VersionLog {
    * Returns the current content in segments of at most `chunkLength`. Later additions and compactions do not
    * change the result.
    */
-  pieces(): readonly (readonly Version[])[] {
+  segments(): readonly (readonly Version[])[] {
     const lastChunk = this.#chunks.at(-1);
     return lastChunk === undefined ? [] : [...this.#chunks.slice(0, -1), [...lastChunk]];
   }

@@ -31,7 +31,7 @@ export interface WatchHubOptions {
 }
 
 /** Number of versions of history to read per turn of the event loop. */
-const pieceVersions = 4096;
+const versionsPerTurn = 4096;
 
 /**
  * State of a watch:
@@ -80,7 +80,7 @@ export class WatchHub {
   readonly #groupsByKey = new Map<KeyName, Group[]>();
   readonly #groupsByRange = new IntervalIndex<Group>();
   /** The watches that are catching up from history, in round-robin order. */
-  readonly #reading = new Set<Watcher>();
+  readonly #readingWatchers = new Set<Watcher>();
   readonly #futureWatchers = new Set<Watcher>();
   /** The smallest start of all future watches. */
   #futureRevisionMin = Number.POSITIVE_INFINITY;
@@ -113,7 +113,7 @@ export class WatchHub {
       sink,
       progressNotify: request.progressNotify === true,
       state: 'waiting',
-      // A negative start lies below compactRevision, so `#readPiece` cancels the watch as compacted.
+      // A negative start lies below compactRevision, so `#readBatch` cancels the watch as compacted.
       position: { main: startRevision === 0 ? revision + 1 : startRevision, sub: 0 },
       progressRequested: false,
       isIdle: true,
@@ -164,7 +164,7 @@ export class WatchHub {
    * Called after a snapshot has replaced the store's history. Each watch resumes at its position, or is
    * canceled if its position was compacted.
    */
-  restored(): void {
+  resumeAfterRestore(): void {
     this.#isPaused = false;
     const position = { main: this.#publishedRevision + 1, sub: 0 };
     this.#publishedRevision = this.#source.revision();
@@ -201,7 +201,7 @@ export class WatchHub {
   #deliverToGroup(group: Group, members: readonly Watcher[]): void {
     const versions = group.pendingVersions;
     group.pendingVersions = [];
-    for (const { response, start } of this.#responses(group, versions, this.#publishedRevision))
+    for (const { response, start } of this.#buildResponses(group, versions, this.#publishedRevision))
       for (const watcher of members) {
         // A watch that refused a response is no longer synced and must not get the next one.
         if (watcher.state !== 'synced') continue;
@@ -210,7 +210,7 @@ export class WatchHub {
       }
   }
 
-  #responses(filter: WatchFilter, versions: readonly Version[], through: number) {
+  #buildResponses(filter: WatchFilter, versions: readonly Version[], through: number) {
     return toResponses(versions, {
       through,
       fragment: filter.fragment,
@@ -224,7 +224,7 @@ export class WatchHub {
     const { position } = watcher;
     if (position.main <= this.#publishedRevision) {
       watcher.state = 'reading';
-      this.#reading.add(watcher);
+      this.#readingWatchers.add(watcher);
       this.#startReading();
       return;
     }
@@ -278,18 +278,18 @@ export class WatchHub {
   }
 
   /**
-   * Reads one batch of history per watch, round-robin. Yields to the event loop after about `pieceVersions`
+   * Reads one batch of history per watch, round-robin. Yields to the event loop after about `versionsPerTurn`
    * versions.
    */
   async #readHistoryLoop(): Promise<void> {
     await this.#nextTurn();
     let visited = 0;
     while (!this.#isPaused) {
-      const [watcher] = this.#reading;
+      const [watcher] = this.#readingWatchers;
       if (watcher === undefined) break;
-      this.#reading.delete(watcher);
-      visited += this.#readPiece(watcher);
-      if (visited < pieceVersions) continue;
+      this.#readingWatchers.delete(watcher);
+      visited += this.#readBatch(watcher);
+      if (visited < versionsPerTurn) continue;
       visited = 0;
       await this.#nextTurn();
     }
@@ -297,7 +297,7 @@ export class WatchHub {
   }
 
   /** Returns the number of versions read. */
-  #readPiece(watcher: Watcher): number {
+  #readBatch(watcher: Watcher): number {
     const compactRevision = this.#source.compactRevision();
     if (watcher.position.main < compactRevision) {
       const { message } = storeError('compacted');
@@ -306,7 +306,7 @@ export class WatchHub {
       return 1;
     }
     const { versions, through, visited } = this.#readHistory(watcher);
-    for (const { response, start } of this.#responses(watcher.filter, versions, through)) {
+    for (const { response, start } of this.#buildResponses(watcher.filter, versions, through)) {
       watcher.isIdle = false;
       if (!watcher.sink.deliver(response)) {
         if (watcher.state === 'reading') this.#waitUntilWritable(watcher, start);
@@ -333,7 +333,7 @@ export class WatchHub {
     let main = position.main;
     const visit = (version: Version): boolean => {
       if (version.main > this.#publishedRevision) return false;
-      if (version.main > main && (visited >= pieceVersions || bytes >= responseBytesMax)) {
+      if (version.main > main && (visited >= versionsPerTurn || bytes >= responseBytesMax)) {
         through = version.main - 1;
         return false;
       }
@@ -363,9 +363,9 @@ export class WatchHub {
     return group;
   }
 
-  /** Removes the watch from its group, and from `#reading` and `#futureWatchers`. */
+  /** Removes the watch from its group, and from `#readingWatchers` and `#futureWatchers`. */
   #detach(watcher: Watcher): void {
-    this.#reading.delete(watcher);
+    this.#readingWatchers.delete(watcher);
     this.#futureWatchers.delete(watcher);
     const group = this.#groups.get(watcher.groupKey);
     if (group === undefined || !group.members.delete(watcher) || group.members.size > 0) return;

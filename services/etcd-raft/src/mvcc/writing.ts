@@ -143,7 +143,7 @@ export class Transaction {
   }
 
   /** Checks a put against the current state. */
-  refuse(put: PutOperation): StoreError | undefined {
+  checkPut(put: PutOperation): StoreError | undefined {
     if ((put.ignoreValue === true || put.ignoreLease === true) && !this.#exists(put.key))
       return storeError('keyNotFound');
     const { lease = noLease } = put;
@@ -179,7 +179,7 @@ export class Transaction {
 /** Reads within a transaction. */
 export interface TxnReader {
   /** Checks a range against the state before the transaction. */
-  refuse(range: RangeRequest): StoreError | undefined;
+  checkRange(range: RangeRequest): StoreError | undefined;
   /** Reads a range, including changes that the transaction made before. */
   read(range: RangeRequest): RangeResult;
 }
@@ -194,10 +194,10 @@ export function runTxn(
   chooseBranches(request, transaction, branches);
   const error =
     findError(request, branches, (operation) =>
-      operation.type === 'put' ? transaction.refuse(operation) : undefined,
+      operation.type === 'put' ? transaction.checkPut(operation) : undefined,
     ) ??
     findError(request, branches, (operation) =>
-      operation.type === 'range' ? reader.refuse(operation) : undefined,
+      operation.type === 'range' ? reader.checkRange(operation) : undefined,
     );
   if (error !== undefined) return error;
   const { succeeded, responses } = execute(request, branches, transaction, reader);

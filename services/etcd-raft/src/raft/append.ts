@@ -2,11 +2,11 @@ import type { RaftLog } from './log.js';
 import type { RaftMessage } from './types.js';
 
 type AppendMessage = RaftMessage & { type: 'appendEntries' };
-type Reply = RaftMessage & { type: 'appendReply' };
+type AppendReply = RaftMessage & { type: 'appendReply' };
 
 export type AppendOutcome =
   | { readonly ok: true; readonly matchIndex: number; readonly firstNewIndex: number }
-  | Pick<Reply & { ok: false }, 'ok' | 'rejectedIndex' | 'hintIndex' | 'hintTerm'>;
+  | Pick<AppendReply & { ok: false }, 'ok' | 'rejectedIndex' | 'hintIndex' | 'hintTerm'>;
 
 /**
  * Adds the entries of an AppendEntries message to a follower's log (Raft paper, figure 2: AppendEntries RPC,

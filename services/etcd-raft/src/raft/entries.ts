@@ -52,7 +52,7 @@ export function toEncodedRuns(entries: readonly Entry[]): Uint8Array[] {
     if (buffer !== undefined) runs.push(new Uint8Array(buffer, start, end - start));
   };
   for (const originalEntry of entries) {
-    const entry = originalEntry.headBytes > 0 ? originalEntry : reencoded(originalEntry);
+    const entry = originalEntry.headBytes > 0 ? originalEntry : reencode(originalEntry);
     const entryStart = entry.data.byteOffset - entry.headBytes;
     if (entry.data.buffer !== buffer || entryStart !== end) {
       finishRun();
@@ -65,7 +65,7 @@ export function toEncodedRuns(entries: readonly Entry[]): Uint8Array[] {
   return runs;
 }
 
-function reencoded({ index, term, data, type }: Entry): Entry {
+function reencode({ index, term, data, type }: Entry): Entry {
   const [entry] = makeEntries(index, term, [data], type);
   if (entry === undefined) throw new Error('encoding an entry gave no entry');
   return entry;

@@ -19,13 +19,13 @@ export class Follower {
   }
 
   handleAppend(message: RaftMessage & { type: 'appendEntries' }): void {
-    if (this.#readyTracker.restoring) return; // Drop the message: a snapshot is replacing the log.
+    if (this.#readyTracker.isRestoring) return; // Drop the message: a snapshot is replacing the log.
     const outcome = appendToFollower(this.#core.log, message);
     if (!outcome.ok) {
       this.#core.send(message.from, { type: 'appendReply', ...outcome });
       return;
     }
-    this.#readyTracker.replacedFrom(outcome.firstNewIndex);
+    this.#readyTracker.markUnwrittenFrom(outcome.firstNewIndex);
     this.#core.send(message.from, { type: 'appendReply', ok: true, matchIndex: outcome.matchIndex });
   }
 
@@ -41,7 +41,7 @@ export class Follower {
     // The leader only reports entries as committed that this member has acknowledged. Cap the index anyway,
     // in case this member's disk has lost entries since then.
     const index = Math.min(leaderCommit, log.lastIndex);
-    if (index > log.commit && !this.#readyTracker.restoring) log.commit = index;
+    if (index > log.commit && !this.#readyTracker.isRestoring) log.commit = index;
   }
 
   termChanged(): void {

@@ -12,7 +12,7 @@ export class ReadyTracker {
   #writingIndex: number;
   /** Index of the last entry handed out to be applied. */
   #applyingIndex: number;
-  #restoring = false;
+  #isRestoring = false;
   /**
    * A configuration was applied, but the commit index on disk does not cover it yet. After a restart this
    * member would use the previous configuration, and might wait for members that were permanently removed. So
@@ -32,23 +32,23 @@ export class ReadyTracker {
       this.#hardState,
       this.#writingIndex,
       this.#applyingIndex,
-      this.#restoring,
+      this.#isRestoring,
       this.#mustPersistCommit,
     ];
   }
 
   /** A leader's snapshot is replacing the state. Until that is done, nothing is appended or applied. */
-  get restoring(): boolean {
-    return this.#restoring;
+  get isRestoring(): boolean {
+    return this.#isRestoring;
   }
 
   beginRestore(): void {
-    this.#restoring = true;
+    this.#isRestoring = true;
   }
 
   /** The state now contains the entries up to `index`, and the log begins after it. */
-  restored(index: number): void {
-    this.#restoring = false;
+  finishRestore(index: number): void {
+    this.#isRestoring = false;
     this.#writingIndex = index;
     this.#applyingIndex = index;
   }
@@ -58,7 +58,7 @@ export class ReadyTracker {
   }
 
   /** The log's entries from `index` on are new, and must be written (again). */
-  replacedFrom(index: number): void {
+  markUnwrittenFrom(index: number): void {
     this.#writingIndex = Math.min(this.#writingIndex, index - 1);
   }
 
@@ -68,7 +68,7 @@ export class ReadyTracker {
   }
 
   takeToPersist(hardState: HardState): Pick<Ready, 'hardState' | 'entries'> {
-    const entries = this.#restoring ? [] : this.#log.entriesBetween(this.#writingIndex + 1, this.#log.lastIndex);
+    const entries = this.#isRestoring ? [] : this.#log.entriesBetween(this.#writingIndex + 1, this.#log.lastIndex);
     // A new commit index alone is not worth a sync; it is written with the next entries.
     const hasChanged = entries.length > 0 || this.#hasChanged(hardState);
     this.#hardState = hardState;
@@ -90,6 +90,6 @@ export class ReadyTracker {
 
   /** A member applies only entries that are on its own disk, so that they are still there after a restart. */
   #maxAppliableIndex(): number {
-    return this.#restoring ? this.#applyingIndex : Math.min(this.#log.commit, this.#log.stable);
+    return this.#isRestoring ? this.#applyingIndex : Math.min(this.#log.commit, this.#log.stable);
   }
 }

@@ -39,7 +39,7 @@ export class Leader {
    * the log, including the no-op, for two reasons: the log may contain a previous leader's change, and
    * #risksQuorum() needs replies from a majority, which the no-op's commit guarantees.
    */
-  #pendingConfiguration = 0;
+  #pendingConfigIndex = 0;
   #transferee: MemberId | undefined;
   #transferTicks = 0;
   /**
@@ -59,7 +59,7 @@ export class Leader {
   /** Appends a no-op. Committing it also commits the entries of earlier terms (5.4.2). */
   begin(): void {
     this.#append([noBytes], 'normal');
-    this.#pendingConfiguration = this.#core.log.lastIndex;
+    this.#pendingConfigIndex = this.#core.log.lastIndex;
     this.broadcastAppend();
     this.leaveJointWhenApplied();
   }
@@ -82,7 +82,7 @@ export class Leader {
       [...this.#progress],
       this.#uncommittedBytes,
       this.#reads,
-      this.#pendingConfiguration,
+      this.#pendingConfigIndex,
       this.#transferee,
       this.#transferTicks,
       this.#isLeaseDisabled,
@@ -121,7 +121,7 @@ export class Leader {
     const outcome = quorum.voteOutcome(
       (member) => member === id || this.#progress.get(member)?.recentActive === true,
     );
-    for (const progress of this.#progress.values()) progress.quorumChecked();
+    for (const progress of this.#progress.values()) progress.resetActivity();
     return outcome === 'won';
   }
 
@@ -143,7 +143,7 @@ export class Leader {
   proposeChange(changes: readonly MembershipChange[], context: Uint8Array): MembershipOutcome {
     const { configuration, log, config, term } = this.#core;
     if (this.#transferee !== undefined) return 'transferring';
-    if (this.#pendingConfiguration > log.applied || isJoint(configuration)) return 'changing';
+    if (this.#pendingConfigIndex > log.applied || isJoint(configuration)) return 'changing';
     const next = changed(configuration, changes);
     const learnerLags = changes.some(
       ({ type, id }) => type === 'promote' && log.lastIndex - this.#matchIndexOf(id) > config.learnerReadyEntries,
@@ -173,7 +173,7 @@ export class Leader {
 
   #proposeConfiguration(next: Configuration, context: Uint8Array): number {
     const index = this.#append([encodeConfigurationData(next, context)], 'configuration');
-    this.#pendingConfiguration = index;
+    this.#pendingConfigIndex = index;
     this.broadcastAppend();
     return index;
   }
@@ -207,7 +207,7 @@ export class Leader {
    */
   leaveJointWhenApplied(): void {
     const { configuration, log } = this.#core;
-    if (!isJoint(configuration) || this.#pendingConfiguration > log.applied) return;
+    if (!isJoint(configuration) || this.#pendingConfigIndex > log.applied) return;
     this.#proposeConfiguration(leaveJoint(configuration), noBytes);
   }
 
@@ -216,7 +216,7 @@ export class Leader {
    * members, and asks a voter that has the whole log to start an election immediately, which saves an
    * election timeout.
    */
-  retire(): void {
+  prepareStepDown(): void {
     const { log, configuration } = this.#core;
     let successor: MemberId | undefined;
     for (const [member, progress] of this.#progress) {
@@ -253,7 +253,7 @@ export class Leader {
 
   /** Sends as many messages as the follower's window allows. */
   #sendAppends(to: MemberId, progress: Progress): void {
-    while (!progress.paused && (progress.next <= this.#core.log.lastIndex || progress.state === 'probe')) {
+    while (!progress.isPaused && (progress.next <= this.#core.log.lastIndex || progress.state === 'probe')) {
       if (!this.#sendAppend(to, progress)) return;
     }
   }
@@ -288,8 +288,8 @@ export class Leader {
       this.#sendCommit(message.from, progress);
       this.#maybeSendTimeoutNow(message.from, progress);
     } else {
-      const retryAfter = log.lastIndexNotAfter(message.hintIndex, message.hintTerm);
-      progress.rejected(message.rejectedIndex, retryAfter);
+      const retryAfterIndex = log.lastIndexNotAfter(message.hintIndex, message.hintTerm);
+      progress.recordRejection(message.rejectedIndex, retryAfterIndex);
     }
     this.#sendAppends(message.from, progress);
   }
@@ -300,7 +300,7 @@ export class Leader {
    */
   maybeCommit(): void {
     const { log, quorum, id, term } = this.#core;
-    const index = quorum.reached((member) => (member === id ? log.stable : this.#matchIndexOf(member)));
+    const index = quorum.majorityValue((member) => (member === id ? log.stable : this.#matchIndexOf(member)));
     if (index <= log.commit) return;
     if (log.termAt(index) !== term) return;
     this.#uncommittedBytes = Math.max(0, this.#uncommittedBytes - sizeOf(log.entriesBetween(log.commit + 1, index)));
@@ -315,7 +315,7 @@ export class Leader {
    */
   #sendCommit(member: MemberId, progress: Progress): void {
     const { log } = this.#core;
-    const isIdle = progress.state === 'replicate' && progress.match >= log.lastIndex && !progress.paused;
+    const isIdle = progress.state === 'replicate' && progress.match >= log.lastIndex && !progress.isPaused;
     if (!isIdle || progress.sentCommit >= log.commit) return;
     this.#core.send(member, { type: 'commit', commit: log.commit });
     progress.sentCommit = log.commit;
@@ -396,7 +396,7 @@ export class Leader {
   /** The latest round of heartbeats that a quorum has acknowledged. */
   #confirmedRound(): number {
     const { quorum, id } = this.#core;
-    return quorum.reached((member) =>
+    return quorum.majorityValue((member) =>
       member === id ? this.#reads.round : (this.#progress.get(member)?.round ?? 0),
     );
   }

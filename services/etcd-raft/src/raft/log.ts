@@ -21,7 +21,7 @@ export function assertRaft(condition: boolean, message: string): asserts conditi
 export class RaftLog {
   #snapshot: LogBase;
   #entries: LogEntry[];
-  #packedIndex = 0;
+  #compressedIndex = 0;
   #bytes: number;
   /** The size of the log when it was last compacted. */
   #retainedBytes = 0;
@@ -96,24 +96,24 @@ export class RaftLog {
   }
 
   /** The entries up to this index are compressed or compacted. */
-  get packedIndex(): number {
-    return Math.max(this.#packedIndex, this.#snapshot.index);
+  get compressedIndex(): number {
+    return Math.max(this.#compressedIndex, this.#snapshot.index);
   }
 
   /**
    * Compresses the next applied entries up to the index `through` into a block of about `bytesMax`, unless
    * they have less than `bytesMin`. Other methods decompress entries transparently.
    */
-  pack(bounds: Readonly<Record<'through' | 'bytesMin' | 'bytesMax', number>>, compress: Compress): void {
-    const start = this.packedIndex - this.#snapshot.index;
+  compress(bounds: Readonly<Record<'through' | 'bytesMin' | 'bytesMax', number>>, compress: Compress): void {
+    const start = this.compressedIndex - this.#snapshot.index;
     const endMax = Math.min(bounds.through, this.applied) - this.#snapshot.index;
     let end = start;
     let bytes = 0;
     for (; end < endMax && bytes < bounds.bytesMax; end += 1) bytes += dataBytesOf(this.#entries[end]);
     if (end === start || bytes < bounds.bytesMin) return;
-    const packed = packEntries(this.#entries.slice(start, end).map(unpackEntry), compress);
-    for (const [offset, entry] of packed.entries()) this.#entries[start + offset] = entry;
-    this.#packedIndex = this.#snapshot.index + end;
+    const packedEntries = packEntries(this.#entries.slice(start, end).map(unpackEntry), compress);
+    for (const [offset, entry] of packedEntries.entries()) this.#entries[start + offset] = entry;
+    this.#compressedIndex = this.#snapshot.index + end;
   }
 
   append(entries: readonly Entry[]): void {
@@ -200,7 +200,7 @@ export class RaftLog {
     const snapshot = { index, term };
     this.#snapshot = snapshot;
     this.#entries = [];
-    this.#packedIndex = 0;
+    this.#compressedIndex = 0;
     this.#bytes = 0;
     this.#retainedBytes = 0;
     this.commit = snapshot.index;

@@ -26,7 +26,7 @@ export class Progress {
   sentCommit = 0;
   /** The latest round of heartbeats that the follower has acknowledged. */
   round = 0;
-  #probing = false;
+  #isProbeSent = false;
   /** Last index and size of each unacknowledged AppendEntries, oldest first. */
   #inflightAppends: { readonly lastIndex: number; readonly bytes: number }[] = [];
   #inflightBytes = 0;
@@ -38,7 +38,7 @@ export class Progress {
 
   toJSON(): unknown {
     const { state, match, next, recentActive, sentCommit, round } = this;
-    const privateState = [this.#wasActive, this.#probing, this.#inflightAppends];
+    const privateState = [this.#wasActive, this.#isProbeSent, this.#inflightAppends];
     return [state, match, next, recentActive, sentCommit, round, ...privateState];
   }
 
@@ -47,20 +47,20 @@ export class Progress {
     return this.match > 0 && (this.recentActive || this.#wasActive);
   }
 
-  quorumChecked(): void {
+  resetActivity(): void {
     this.#wasActive = this.recentActive;
     this.recentActive = false;
   }
 
   /** Number of unacknowledged AppendEntries. */
   get inflight(): number {
-    return this.state === 'probe' ? Number(this.#probing) : this.#inflightAppends.length;
+    return this.state === 'probe' ? Number(this.#isProbeSent) : this.#inflightAppends.length;
   }
 
-  get paused(): boolean {
+  get isPaused(): boolean {
     switch (this.state) {
       case 'probe':
-        return this.#probing;
+        return this.#isProbeSent;
       case 'replicate':
         return (
           this.#inflightAppends.length >= raftLimits.inflightMessagesMax ||
@@ -75,7 +75,7 @@ export class Progress {
 
   sent(lastIndex: number, entryCount: number, bytes: number): void {
     if (this.state === 'probe') {
-      this.#probing = true;
+      this.#isProbeSent = true;
       return;
     }
     if (entryCount === 0) return;
@@ -97,11 +97,11 @@ export class Progress {
   }
 
   /** Records that the follower rejected an AppendEntries after `rejectedIndex`. Ignores stale rejections. */
-  rejected(rejectedIndex: number, retryAfter: number): void {
+  recordRejection(rejectedIndex: number, retryAfterIndex: number): void {
     if (this.state === 'replicate') {
       if (rejectedIndex > this.match) this.becomeProbe(this.match + 1);
     } else if (this.next - 1 === rejectedIndex)
-      this.becomeProbe(Math.max(this.match + 1, Math.min(rejectedIndex, retryAfter + 1)));
+      this.becomeProbe(Math.max(this.match + 1, Math.min(rejectedIndex, retryAfterIndex + 1)));
   }
 
   /**
@@ -109,8 +109,8 @@ export class Progress {
    * window gets room for one message.
    */
   recordHeartbeatAck(): void {
-    this.#probing = false;
-    if (this.state === 'replicate' && this.paused) this.#inflightBytes -= this.#inflightAppends.shift()?.bytes ?? 0;
+    this.#isProbeSent = false;
+    if (this.state === 'replicate' && this.isPaused) this.#inflightBytes -= this.#inflightAppends.shift()?.bytes ?? 0;
   }
 
   becomeProbe(next: number): void {
@@ -131,7 +131,7 @@ export class Progress {
   }
 
   #clearInflight(): void {
-    this.#probing = false;
+    this.#isProbeSent = false;
     this.#inflightAppends = [];
     this.#inflightBytes = 0;
   }

@@ -16,8 +16,8 @@ export class Quorum {
   }
 
   /** The largest value, such as a log index or heartbeat round, that a quorum of members has reached. */
-  reached(valueOfMember: (member: MemberId) => number): number {
-    return Math.min(...this.#voterSets.map((voters) => reachedByMajority(voters, valueOfMember)));
+  majorityValue(valueOfMember: (member: MemberId) => number): number {
+    return Math.min(...this.#voterSets.map((voters) => majorityValueOf(voters, valueOfMember)));
   }
 
   /** The result of a vote so far. */
@@ -28,7 +28,7 @@ export class Quorum {
   }
 }
 
-function reachedByMajority(voters: readonly MemberId[], valueOfMember: (member: MemberId) => number): number {
+function majorityValueOf(voters: readonly MemberId[], valueOfMember: (member: MemberId) => number): number {
   const values = voters.map(valueOfMember).sort((a, b) => b - a);
   return values[Math.floor(voters.length / 2)] ?? 0;
 }

@@ -215,7 +215,7 @@ export class Raft {
     // If the applied entries removed this leader (paper, section 6), it steps down. Until then
     // it led without counting itself.
     if (this.#leaderState === undefined || isVoter(this.configuration, this.id)) return;
-    this.#leaderState.retire();
+    this.#leaderState.prepareStepDown();
     this.#becomeFollower(this.term, undefined);
   }
 
@@ -238,9 +238,9 @@ export class Raft {
   }
 
   /** The state machine has loaded a leader's snapshot, and the snapshot is on disk. */
-  restored(snapshot: SnapshotMetadata): void {
+  finishRestore(snapshot: SnapshotMetadata): void {
     this.log.reset(snapshot);
-    this.#readyTracker.restored(snapshot.index);
+    this.#readyTracker.finishRestore(snapshot.index);
     this.#core.setConfiguration(snapshot.configuration);
   }
 
@@ -408,7 +408,7 @@ export class Raft {
    * is two changes old (docs/design/raft.md).
    */
   #mayCampaign(): boolean {
-    if (this.#readyTracker.restoring || this.#isDiskStalled || !isVoter(this.configuration, this.id))
+    if (this.#readyTracker.isRestoring || this.#isDiskStalled || !isVoter(this.configuration, this.id))
       return false;
     const { applied, commit } = this.log;
     return !this.log.entriesBetween(applied + 1, commit).some((entry) => entry.type === 'configuration');

@@ -18,7 +18,7 @@ import { createCheapPasswordHasher } from '../state/passwords.adapter.js';
 import type { StoreState } from '../state/state-machine.js';
 import { bootstrapOf, createMemberRecord } from './bootstrap/new-cluster.js';
 import { openState, serverDefaults } from './bootstrap/open-state.js';
-import { PeerLinks } from './peers/peers.js';
+import { PeerClients } from './peers/peers.js';
 import { createEtcdServer } from './requests/create-etcd-server.js';
 
 /** A single member holds no elections, but the minimum time to live of leases is derived from this. */
@@ -73,7 +73,7 @@ export function openSoloServer(
   const bootstrap = bootstrapOf(memberRecord);
   if (bootstrap !== undefined) node.bootstrap(bootstrap.configuration, bootstrap.context);
   trackStatus(node);
-  const peerClients = new PeerLinks({ world, telemetry, links: createLinks() }, noTls);
+  const peerClients = new PeerClients({ world, telemetry, links: createLinks() }, noTls);
   const etcd = createEtcdServer({
     world,
     telemetry,

@@ -29,10 +29,10 @@ import {
 } from './bootstrap/new-cluster.js';
 import { openState, serverDefaults } from './bootstrap/open-state.js';
 import { UnknownMembers } from './bootstrap/unknown-members.js';
-import { ClusterUnreachableError, fetchCluster, PeerLinks, peerService } from './peers/peers.js';
+import { ClusterUnreachableError, fetchCluster, PeerClients, peerService } from './peers/peers.js';
 import { createRaftTransport, type Peer, type RaftReceiver, raftService } from './peers/raft-transport.js';
 import { raftDebugService } from './replication/raft-debug.js';
-import { raftMetrics } from './replication/raft-metrics.js';
+import { registerRaftMetrics } from './replication/raft-metrics.js';
 import { type RaftNodeOptions, startRaftNode } from './replication/raft-node.js';
 import type { AutoCompaction } from './requests/auto-compaction.js';
 import { createEtcdServer, type RunningEtcdServer } from './requests/create-etcd-server.js';
@@ -158,7 +158,7 @@ export async function startMember(
     },
     fingerprint: () => state.fingerprint(),
   });
-  raftMetrics(telemetry.metrics, node);
+  registerRaftMetrics(telemetry.metrics, node);
   const debugRaft = raftDebugService({ node, raft, clock, nameOf: createNameResolver(record, state, peers) });
   /** Additional services for the member's listener. */
   const extraServices = [debugRaft, ...services];
@@ -173,7 +173,7 @@ interface StartedMember {
   readonly node: RaftNode;
   readonly receiver: RaftReceiver;
   readonly etcd: RunningEtcdServer;
-  readonly peers: PeerLinks;
+  readonly peers: PeerClients;
   readonly leader: () => MemberId | undefined;
   readonly extraServices: readonly WireService[];
   readonly failed: Promise<Error>;
@@ -242,7 +242,7 @@ function startedMemberIds({ members }: StoreState): MemberId[] {
 function createNameResolver(
   record: MemberRecord,
   state: StoreState,
-  peers: PeerLinks,
+  peers: PeerClients,
 ): (id: MemberId) => string {
   return (id) => {
     if (id === record.id) return record.name;
@@ -262,7 +262,7 @@ function connectToPeers(
   knownMembers: readonly InitialMember[],
 ) {
   const currentMembers = () => (state.members.list.length > 0 ? state.members.list : knownMembers);
-  const peers = new PeerLinks(context, tls);
+  const peers = new PeerClients(context, tls);
   const updatePeers = (members: readonly InitialMember[]) => {
     transport.setPeers(peersOf(members));
     peers.setPeers(peersOf(members));

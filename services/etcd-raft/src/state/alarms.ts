@@ -8,7 +8,7 @@ export interface Alarm {
   readonly alarm: 'noSpace' | 'corrupt';
 }
 
-const prefix = 'alarm/';
+const metaPrefix = 'alarm/';
 const alarmTypes = ['noSpace', 'corrupt'] as const satisfies readonly AlarmType[];
 
 /**
@@ -25,9 +25,9 @@ export class AlarmTable {
 
   load(): void {
     this.#alarms = this.#meta()
-      .entries(prefix)
+      .entries(metaPrefix)
       .flatMap(([key]) => {
-        const [alarm, memberId] = key.slice(prefix.length).split('/');
+        const [alarm, memberId] = key.slice(metaPrefix.length).split('/');
         const alarmType = alarmTypes.find((type) => type === alarm);
         return alarmType === undefined || memberId === undefined ? [] : [{ memberId, alarm: alarmType }];
       });
@@ -36,26 +36,26 @@ export class AlarmTable {
   /** Returns the matching alarms. `noMember` matches every member, and 'none' matches every alarm type. */
   list(memberId: MemberId = noMember, alarm: AlarmType = 'none'): readonly Alarm[] {
     return this.#alarms.filter(
-      (raised) =>
-        (memberId === noMember || raised.memberId === memberId) &&
-        (alarm === 'none' || raised.alarm === alarm),
+      (activeAlarm) =>
+        (memberId === noMember || activeAlarm.memberId === memberId) &&
+        (alarm === 'none' || activeAlarm.alarm === alarm),
     );
   }
 
   has(alarm: Alarm['alarm']): boolean {
-    return this.#alarms.some((raised) => raised.alarm === alarm);
+    return this.#alarms.some((activeAlarm) => activeAlarm.alarm === alarm);
   }
 
   activate(memberId: MemberId, alarm: AlarmType): void {
     if (alarm === 'none' || this.list(memberId, alarm).length > 0) return;
-    this.#meta().put(`${prefix}${alarm}/${memberId}`, new Uint8Array(0));
+    this.#meta().put(`${metaPrefix}${alarm}/${memberId}`, new Uint8Array(0));
     this.load();
   }
 
   /** Removes the alarms that list() would return. */
   deactivate(memberId: MemberId, alarm: AlarmType): void {
-    for (const raised of this.list(memberId, alarm))
-      this.#meta().delete(`${prefix}${raised.alarm}/${raised.memberId}`);
+    for (const activeAlarm of this.list(memberId, alarm))
+      this.#meta().delete(`${metaPrefix}${activeAlarm.alarm}/${activeAlarm.memberId}`);
     this.load();
   }
 }

@@ -110,7 +110,7 @@ export class AuthStore {
   }
 
   /** The role root allows everything, whatever permissions it was granted. */
-  role(name: string): Role | undefined {
+  getRole(name: string): Role | undefined {
     const role = this.#roles.get(name);
     return role === undefined || name !== rootName ? role : { name, permissions: [fullAccess] };
   }
@@ -119,7 +119,7 @@ export class AuthStore {
     return [...this.#users.keys()].sort();
   }
 
-  roles(): readonly string[] {
+  roleNames(): readonly string[] {
     return [...this.#roles.keys()].sort();
   }
 
@@ -141,8 +141,8 @@ export class AuthStore {
     const lookup = this.#resolveUser(principal);
     if ('error' in lookup) return lookup.error;
     if (lookup.user === undefined || isRoot(lookup.user)) return undefined;
-    const permitted = coversRange(this.#permissions(lookup.user)[access], range);
-    return permitted ? undefined : storeError('permissionDenied');
+    const isPermitted = coversRange(this.#permissionsOf(lookup.user)[access], range);
+    return isPermitted ? undefined : storeError('permissionDenied');
   }
 
   /**
@@ -157,7 +157,7 @@ export class AuthStore {
     return user === undefined ? { error: storeError('permissionDenied') } : { user };
   }
 
-  #permissions(user: User): RangePermissions {
+  #permissionsOf(user: User): RangePermissions {
     const cachedPermissions = this.#permissionsByUser.get(user.name);
     if (cachedPermissions !== undefined) return cachedPermissions;
     const mergedPermissions = mergePermissions(user.roles.flatMap((role) => this.#roles.get(role)?.permissions ?? []));

@@ -215,7 +215,7 @@ function writeAuth(writer: ByteWriter, operation: AuthOperation): void {
  */
 export function decodeEntry(data: Uint8Array): { readonly command: Command; readonly origin: Origin } {
   const reader = new ByteReader(data);
-  const type = pick(commandTypes, reader.u8() - 1, 'entry');
+  const type = decodeEnum(commandTypes, reader.u8() - 1, 'entry');
   const flags = reader.flags(traceFlag | userFlag | internalFlag);
   const trace = (flags & traceFlag) === 0 ? undefined : reader.text();
   const user = (flags & userFlag) === 0 ? undefined : reader.text();
@@ -242,7 +242,7 @@ function readCommand(reader: ByteReader, type: Command['type']): Command {
     }
     case 'alarm': {
       const action = reader.flags(1) === 1 ? 'activate' : 'deactivate';
-      return { type, action, memberId: reader.text(), alarm: pick(alarmTypes, reader.u8(), 'alarm') };
+      return { type, action, memberId: reader.text(), alarm: decodeEnum(alarmTypes, reader.u8(), 'alarm') };
     }
     case 'auth':
       return { type, operation: readAuth(reader) };
@@ -256,7 +256,7 @@ function readCommand(reader: ByteReader, type: Command['type']): Command {
 }
 
 function readAuth(reader: ByteReader): AuthOperation {
-  const type = pick(authTypes, reader.u8(), 'auth operation');
+  const type = decodeEnum(authTypes, reader.u8(), 'auth operation');
   switch (type) {
     case 'enable':
       return { type, tokenKey: reader.bytes() };
@@ -287,7 +287,7 @@ export function writePermission(writer: ByteWriter, permission: Permission): voi
 }
 
 export function readPermission(reader: ByteReader): Permission {
-  const type = pick(permissionTypes, reader.u8(), 'permission');
+  const type = decodeEnum(permissionTypes, reader.u8(), 'permission');
   return { type, ...readRange(reader) };
 }
 
@@ -316,7 +316,7 @@ export function readStrings(reader: ByteReader): readonly string[] {
   return Array.from({ length: reader.count() }, () => reader.text());
 }
 
-function pick<T>(values: readonly T[], index: number, label: string): T {
+function decodeEnum<T>(values: readonly T[], index: number, label: string): T {
   const value = values[index];
   if (value === undefined) throw new BytesError(`${label} of unknown kind ${index}`);
   return value;

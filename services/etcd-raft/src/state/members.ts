@@ -79,7 +79,7 @@ interface StoredMember extends MemberInfo {
 export class MemberTable {
   readonly #meta: () => BackendMeta;
   readonly #members = new Map<MemberId, StoredMember>();
-  readonly #removed = new Set<MemberId>();
+  readonly #removedIds = new Set<MemberId>();
   #configuration: Configuration = emptyConfiguration;
 
   constructor(meta: () => BackendMeta) {
@@ -88,7 +88,7 @@ export class MemberTable {
 
   load(): void {
     this.#members.clear();
-    this.#removed.clear();
+    this.#removedIds.clear();
     const meta = this.#meta();
     for (const [key, value] of meta.entries(memberPrefix)) {
       const reader = new ByteReader(value);
@@ -96,7 +96,7 @@ export class MemberTable {
       const member = { id, name: reader.text(), peerUrls: readStrings(reader), clientUrls: readStrings(reader) };
       this.#members.set(id, member);
     }
-    for (const [key] of meta.entries(removedPrefix)) this.#removed.add(key.slice(removedPrefix.length));
+    for (const [key] of meta.entries(removedPrefix)) this.#removedIds.add(key.slice(removedPrefix.length));
     const stored = meta.get(configurationKey);
     this.#configuration = stored === undefined ? emptyConfiguration : readConfiguration(new ByteReader(stored));
   }
@@ -117,7 +117,7 @@ export class MemberTable {
   }
 
   wasRemoved(id: MemberId): boolean {
-    return this.#removed.has(id);
+    return this.#removedIds.has(id);
   }
 
   /** Replaces all members when a snapshot is restored into a new cluster. */
@@ -126,7 +126,7 @@ export class MemberTable {
     for (const prefix of [memberPrefix, removedPrefix])
       for (const [key] of meta.entries(prefix)) meta.delete(key);
     this.#members.clear();
-    this.#removed.clear();
+    this.#removedIds.clear();
     this.applyConfiguration(configuration, context);
   }
 
@@ -140,7 +140,7 @@ export class MemberTable {
       if (ids.has(info.id) && !this.#members.has(info.id)) this.#save({ ...info, clientUrls: [] });
     for (const id of [...this.#members.keys()].filter((member) => !ids.has(member))) {
       this.#members.delete(id);
-      this.#removed.add(id);
+      this.#removedIds.add(id);
       this.#meta().delete(memberPrefix + id);
       this.#meta().put(removedPrefix + id, new Uint8Array(0));
     }

@@ -21,7 +21,7 @@ const frameBytesMax = 64 * 2 ** 20;
 const retainedSnapshots = 2;
 const fileNamePattern = /^[0-9a-f]{16}\.snap$/;
 /** Size of the blocks in which the file is transferred, regardless of frames. */
-const pieceBytes = 256 * 1024;
+const transferBlockBytes = 256 * 1024;
 
 /** A complete, verified snapshot. */
 export interface SnapshotFile {
@@ -125,11 +125,11 @@ export class SnapshotStore {
   }
 
   /** Reads the file from `offset` on, in blocks to send to a follower. */
-  async *pieces({ path, bytes }: SnapshotFile, offset: number): AsyncGenerator<Uint8Array, void, undefined> {
+  async *readRaw({ path, bytes }: SnapshotFile, offset: number): AsyncGenerator<Uint8Array, void, undefined> {
     const file = await this.#disk.open(path);
     try {
-      for (let position = offset; position < bytes; position += pieceBytes)
-        yield await file.read(position, Math.min(pieceBytes, bytes - position));
+      for (let position = offset; position < bytes; position += transferBlockBytes)
+        yield await file.read(position, Math.min(transferBlockBytes, bytes - position));
     } finally {
       await file.close();
     }
@@ -199,10 +199,10 @@ export class IncomingSnapshot {
     return this.#offset;
   }
 
-  async write(piece: Uint8Array): Promise<void> {
+  async write(block: Uint8Array): Promise<void> {
     const position = this.#offset;
-    this.#offset += piece.byteLength;
-    await this.#file.write(position, [piece]);
+    this.#offset += block.byteLength;
+    await this.#file.write(position, [block]);
   }
 
   /**

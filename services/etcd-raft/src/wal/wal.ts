@@ -119,7 +119,7 @@ export class Wal {
   ): Promise<{ wal: Wal; contents: WalContents }> {
     await disk.makeDirectory(directory);
     const fileNames = (await disk.list(directory)).filter((name) => fileNamePattern.test(name));
-    const replay = new Replay();
+    const replay = new WalReplay();
     const segments: Segment[] = [];
     let position = 0;
     let size = 0;
@@ -198,16 +198,16 @@ export class Wal {
   }
 
   async #rotate(): Promise<void> {
-    const previous = this.#segments.at(-1);
+    const previousSegment = this.#segments.at(-1);
     // Remove the preallocated zeros, because every segment except the last must end with a complete frame.
     await this.#file.truncate(this.#position);
     await this.#file.sync();
-    const { segment, file } = await createSegment(this.#disk, this.#directory, (previous?.sequence ?? 0) + 1);
+    const { segment, file } = await createSegment(this.#disk, this.#directory, (previousSegment?.sequence ?? 0) + 1);
     await this.#file.close();
     this.#file = file;
     this.#position = 0;
     this.#size = 0;
-    this.#segments.push({ ...segment, lastIndex: previous?.lastIndex ?? 0 });
+    this.#segments.push({ ...segment, lastIndex: previousSegment?.lastIndex ?? 0 });
     await this.#writeHead();
   }
 
@@ -317,10 +317,10 @@ function encodeHeader(position: number, parts: readonly Uint8Array[]): { header:
 
 /** The payload of the frame at `position`; undefined if there is no complete frame. */
 function frameAt(bytes: Uint8Array, position: number): Uint8Array | undefined {
-  const payload = headerAt(bytes, position);
-  if (payload === undefined) return undefined;
-  const body = bytes.subarray(position + headerBytes, position + headerBytes + payload.length);
-  return body.byteLength === payload.length && crc32(body) === payload.crc ? body : undefined;
+  const header = headerAt(bytes, position);
+  if (header === undefined) return undefined;
+  const body = bytes.subarray(position + headerBytes, position + headerBytes + header.length);
+  return body.byteLength === header.length && crc32(body) === header.crc ? body : undefined;
 }
 
 function headerAt(bytes: Uint8Array, position: number): { length: number; crc: number } | undefined {
@@ -332,7 +332,7 @@ function headerAt(bytes: Uint8Array, position: number): { length: number; crc: n
 }
 
 /** Replays the frames of a segment. Returns the end of the last complete frame. */
-function readSegment(path: string, bytes: Uint8Array, isLast: boolean, replay: Replay): number {
+function readSegment(path: string, bytes: Uint8Array, isLast: boolean, replay: WalReplay): number {
   let position = 0;
   while (position < bytes.byteLength) {
     const payload = frameAt(bytes, position);
@@ -375,7 +375,7 @@ function hasLaterHeader(bytes: Uint8Array, from: number): boolean {
 }
 
 /** Rebuilds the hard state and the entries by replaying WAL records in order. */
-class Replay {
+class WalReplay {
   hardState: HardState = { term: 0, votedFor: undefined, commit: 0 };
   snapshot: SnapshotMetadata | undefined;
   readonly entries: Entry[] = [];

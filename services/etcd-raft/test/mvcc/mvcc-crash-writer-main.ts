@@ -30,7 +30,7 @@ async function writeForever(): Promise<never> {
 }
 
 /** Starts to restore a snapshot, and kills this process before the last chunk. */
-async function restore(): Promise<void> {
+async function crashDuringRestore(): Promise<void> {
   for (let i = 0; i < 10_000; i += 1) commitNext();
   const chunks = [...store.snapshot()];
   async function* chunksThenCrash() {
@@ -41,4 +41,4 @@ async function restore(): Promise<void> {
   await store.restore(chunksThenCrash());
 }
 
-await (mode === 'restore' ? restore() : writeForever());
+await (mode === 'restore' ? crashDuringRestore() : writeForever());

@@ -88,7 +88,7 @@ export class Model {
     this.#begin();
     try {
       this.#checkRevision(request.revision ?? 0);
-      return this.#range(request);
+      return this.#readRange(request);
     } catch (error) {
       if (error instanceof Refusal) return { error: error.code };
       throw error;
@@ -142,7 +142,7 @@ export class Model {
         case 'txn':
           return { type: 'txn', ...this.#runTxn(operation, initialState) };
         case 'range':
-          return this.#range(operation);
+          return this.#readRange(operation);
         case 'deleteRange': {
           const matches = sortedRange(this.#workingState, operation);
           for (const kv of matches) this.#delete(text(kv.key));
@@ -188,7 +188,7 @@ export class Model {
     this.#pendingEvents.push({ type, key, value, revision: this.revision + 1, prevValue });
   }
 
-  #range(request: RangeRequest): OperationResponse {
+  #readRange(request: RangeRequest): OperationResponse {
     const { revision = 0, limit = 0, countOnly = false, keysOnly = false } = request;
     const allKvs = sortedRange(revision > 0 ? this.stateAt(revision) : this.#workingState, request);
     if (countOnly) return { type: 'range', kvs: [], more: false, count: allKvs.length };

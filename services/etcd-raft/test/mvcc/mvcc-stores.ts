@@ -63,7 +63,7 @@ export interface BackendKind {
   open(): TestStore;
 }
 
-function openStore(backend: Backend, openAgain: () => TestStore, remove: () => void): TestStore {
+function openStore(backend: Backend, openAgain: () => TestStore, removeFiles: () => void): TestStore {
   const leases = new TestLeases();
   const store = new MvccStore({ backend, leases, timers, header });
   store.attachLeases();
@@ -76,7 +76,7 @@ function openStore(backend: Backend, openAgain: () => TestStore, remove: () => v
     },
     dispose: async () => {
       await store.close('ended');
-      remove();
+      removeFiles();
     },
   };
 }
@@ -87,14 +87,14 @@ const memoryKind: BackendKind = {
   open: () => openStore(new MemoryBackend(), memoryKind.open, () => undefined),
 };
 
-export function openLmdb(directory: string, remove: () => void): TestStore {
+export function openLmdb(directory: string, removeFiles: () => void): TestStore {
   // Disable the cache, so that values are read from the file.
   const backend = new LmdbBackend({
     path: join(directory, 'state.mdb'),
     writeIntervalMs: 1,
     cacheBytesMax: 0,
   });
-  return openStore(backend, () => openLmdb(directory, remove), remove);
+  return openStore(backend, () => openLmdb(directory, removeFiles), removeFiles);
 }
 
 const lmdbKind: BackendKind = {

@@ -38,7 +38,7 @@ t.test('after a crash, an LMDB store contains no partial or duplicated commits',
     t.equal(readNumber('sum'), (appliedIndex * (appliedIndex + 1)) / 2);
     t.equal(Number(text(store.meta.get('n') ?? bytes(''))), appliedIndex, 'the metadata is from the same commit');
     t.equal(store.revision, 1 + 2 * appliedIndex);
-    await store.physicallyCompacted();
+    await store.waitForCompaction();
     previousIndex = appliedIndex;
     await dispose();
   }

@@ -31,7 +31,7 @@ for (const kind of backendKinds)
     store.compact(150);
     t.equal(await hashKv(store, 0), 2740790480, 'the hash does not depend on the physical compaction');
     store.commit(2);
-    await store.physicallyCompacted();
+    await store.waitForCompaction();
     t.equal(await hashKv(store, 0), 2740790480, 'the hash is the same after the physical compaction');
     t.equal(await hashKv(store, 151), 4035259047);
     store.txn(txnRequest(remove('\0', '\xff')), undefined);

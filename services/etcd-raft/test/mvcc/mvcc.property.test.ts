@@ -49,7 +49,7 @@ async function applyStep({ store }: TestStore, model: Model, action: Step, index
     assertSame(result instanceof StoreError ? result.code : undefined, model.compact(revision), 'compact');
   } else {
     store.commit(index);
-    if ('settles' in action) await store.physicallyCompacted();
+    if ('settles' in action) await store.waitForCompaction();
   }
 }
 
@@ -64,12 +64,12 @@ function assertSameHistory({ store, leases }: TestStore, model: Model): void {
   }
   const changes = store.readChanges(allKeys, { from, eventsMax: 1e6, prevKv: false });
   if (changes instanceof StoreError) throw changes;
-  const reported = changes.events.map(
+  const actualEvents = changes.events.map(
     ({ type, kv }) => `${type} ${text(kv.key)}=${text(kv.value)} ${kv.modRevision}`,
   );
   const expectedEvents = model.events.filter((event) => event.revision >= from);
   assertSame(
-    reported,
+    actualEvents,
     expectedEvents.map(({ type, key, value, revision }) => `${type} ${key}=${value} ${revision}`),
     'events',
   );
@@ -90,7 +90,7 @@ async function checkAgainstModel(kind: BackendKind, steps: readonly Step[]): Pro
     fixture.store.commit(steps.length + 1);
     const hash = fixture.store.hashSync();
     assertSame(await fixture.store.hash(), hash, 'hash in pieces');
-    await fixture.store.physicallyCompacted();
+    await fixture.store.waitForCompaction();
     assertSame(fixture.store.hashSync(), hash, 'hash after the physical compaction');
     assertSameHistory(fixture, model);
     if (!kind.isDurable) return;

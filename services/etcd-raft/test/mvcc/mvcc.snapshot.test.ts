@@ -43,9 +43,9 @@ for (const sourceKind of backendKinds)
           source.store.meta.put('member/1', bytes('other'));
           source.store.commit(initialSteps.length + 2);
           await target.store.restore(rechunk(snapshot, chunkBytes));
-          const restored = target.store;
-          if (JSON.stringify(restored.hashSync()) !== JSON.stringify(hash)) throw new Error('another state');
-          if (restored.appliedIndex !== initialSteps.length + 1) throw new Error('another applied index');
+          const restoredStore = target.store;
+          if (JSON.stringify(restoredStore.hashSync()) !== JSON.stringify(hash)) throw new Error('another state');
+          if (restoredStore.appliedIndex !== initialSteps.length + 1) throw new Error('another applied index');
           if (to.isDurable) {
             target = await target.reopen();
             if (JSON.stringify(target.store.hashSync()) !== JSON.stringify(hash))
@@ -81,7 +81,7 @@ for (const kind of backendKinds)
       for (const chunk of snapshot) chunks.push(chunk);
       t.ok(chunks.every((chunk) => chunk.byteLength <= 257 * 1024));
       t.ok(chunks.length > 5);
-      await store.physicallyCompacted();
+      await store.waitForCompaction();
       t.equal(store.counts.versions, 10_000);
       await store.restore(chunks);
       t.equal(store.hashSync().hash, hash);
@@ -90,7 +90,7 @@ for (const kind of backendKinds)
       const abandonedSnapshot = store.snapshot();
       store.commit(3);
       abandonedSnapshot.return?.();
-      await store.physicallyCompacted();
+      await store.waitForCompaction();
       t.equal(store.counts.versions, 10_001, 'an abandoned snapshot does not block compaction');
       await dispose();
     },
@@ -168,20 +168,20 @@ for (const kind of backendKinds)
     const hashRejection = t.rejects(store.hash(), { code: 'unavailable' });
     store.compact(40);
     store.commit(2);
-    const restoring = store.restore(chunks);
+    const restorePromise = store.restore(chunks);
     const unavailableError = { code: 'unavailable' };
     t.match(store.range(allKeys), unavailableError, 'a half-restored state is not served');
     t.match(store.readTxn(txnRequest({ type: 'range', ...allKeys })), unavailableError);
     t.match(await store.hashKv(0), unavailableError);
     t.throws(() => store.view(), unavailableError);
     await t.rejects(store.hash(), unavailableError);
-    await restoring;
+    await restorePromise;
     t.throws(() => snapshot.next(), /was replaced/);
     await hashRejection;
     t.strictSame([store.compactRevision, store.counts.versions, store.appliedIndex], [0, 50, 1]);
     store.compact(50);
     store.commit(3);
-    await store.physicallyCompacted();
+    await store.waitForCompaction();
     t.equal(store.counts.versions, 2, 'compaction is no longer blocked');
     await dispose();
   });

@@ -36,13 +36,13 @@ t.test('a transaction that changes a key twice is refused, in each branch and at
 });
 
 t.test('a transaction has at most 128 operations, including the longer nested branch', async (t) => {
-  const puts = (count: number) => Array.from({ length: count }, (_, index) => put(`k${index}`, ''));
+  const makePuts = (count: number) => Array.from({ length: count }, (_, index) => put(`k${index}`, ''));
   const message = 'etcdserver: too many operations in txn request';
-  t.equal(validateTxn(txnRequest(...puts(128))), undefined);
-  t.match(validateTxn(txnRequest(...puts(129))), { message });
-  t.match(validateTxn(withFailureBranch(...puts(129))), { message });
-  t.equal(validateTxn(txnRequest(put('x', ''), nestedTxn(...puts(126)))), undefined);
-  t.match(validateTxn(txnRequest(put('x', ''), nestedTxn(...puts(127)))), { message });
+  t.equal(validateTxn(txnRequest(...makePuts(128))), undefined);
+  t.match(validateTxn(txnRequest(...makePuts(129))), { message });
+  t.match(validateTxn(withFailureBranch(...makePuts(129))), { message });
+  t.equal(validateTxn(txnRequest(put('x', ''), nestedTxn(...makePuts(126)))), undefined);
+  t.match(validateTxn(txnRequest(put('x', ''), nestedTxn(...makePuts(127)))), { message });
 });
 
 t.test("invalid arguments get etcd's error messages", async (t) => {
@@ -122,7 +122,7 @@ t.test('one transaction can delete all keys and put them again, in one revision'
   t.match(store.range({ ...allKeys, revision: 2 }), { count: 2 });
   store.compact(3);
   store.commit(1);
-  await store.physicallyCompacted();
+  await store.waitForCompaction();
   t.match(store.range(allKeys), { count: 1, kvs: [{ version: 1, createRevision: 3, modRevision: 3 }] });
   await dispose();
 });

@@ -21,18 +21,18 @@ class Reader implements WatchSink {
   readonly cancelReasons: { readonly compactRevision: number; readonly message: string }[] = [];
   isOpen = true;
   /** How many more responses the reader accepts before it applies backpressure. */
-  room = Number.POSITIVE_INFINITY;
+  capacity = Number.POSITIVE_INFINITY;
   #waiters: (() => void)[] = [];
 
   deliver(response: Response): boolean {
-    if (!this.isOpen || this.room <= 0) return false;
-    this.room -= 1;
+    if (!this.isOpen || this.capacity <= 0) return false;
+    this.capacity -= 1;
     this.responses.push(response);
     return true;
   }
 
   writable(): Promise<void> {
-    if (this.isOpen && this.room > 0) return Promise.resolve();
+    if (this.isOpen && this.capacity > 0) return Promise.resolve();
     return new Promise((resolve) => this.#waiters.push(resolve));
   }
 
@@ -40,9 +40,9 @@ class Reader implements WatchSink {
     this.cancelReasons.push(reason);
   }
 
-  resume(room = Number.POSITIVE_INFINITY): void {
+  resume(capacity = Number.POSITIVE_INFINITY): void {
     this.isOpen = true;
-    this.room = room;
+    this.capacity = capacity;
     const waiters = this.#waiters;
     this.#waiters = [];
     for (const resolve of waiters) resolve();
@@ -53,7 +53,7 @@ class Reader implements WatchSink {
   }
 
   /** The events as text: `TYPE KEY=VALUE REVISION`, followed by `was VALUE` if the event has a prevKv. */
-  get received(): readonly string[] {
+  get eventLines(): readonly string[] {
     return this.events.map(
       ({ type, kv, prevKv }) =>
         `${type} ${text(kv.key)}=${text(kv.value)} ${kv.modRevision}${prevKv === undefined ? '' : ` was ${text(prevKv.value)}`}`,
@@ -150,7 +150,7 @@ t.test('each watch gets its events once and in order, however its reader pauses 
       else {
         const reader = watches[action.reader]?.reader;
         if (action.room < 0) reader?.resume();
-        else if (reader !== undefined) reader.room = action.room;
+        else if (reader !== undefined) reader.capacity = action.room;
       }
     }
     store.commit(steps.length + 1);
@@ -165,23 +165,23 @@ t.test('each watch gets its events once and in order, however its reader pauses 
 function checkWatch(testWatch: TestWatch, model: Model): void {
   const { reader } = testWatch;
   const expectedEvents = model.events.filter((event) => shouldReceive(testWatch, event));
-  const received = reader.received.map((line) => line.replace(/ was .*/s, ''));
+  const receivedLines = reader.eventLines.map((line) => line.replace(/ was .*/s, ''));
   const allLines = expectedEvents.map(({ type, key, value, revision }) => `${type} ${key}=${value} ${revision}`);
   // A canceled watch received everything up to some point, and a compaction removed the next event.
   const [reason] = reader.cancelReasons;
-  const expectedLines = reason === undefined ? allLines : allLines.slice(0, received.length);
-  if (JSON.stringify(received) !== JSON.stringify(expectedLines))
-    throw new Error(`received ${received.join(', ')}\nwanted ${expectedLines.join(', ')}`);
-  const nextEvent = expectedEvents[received.length];
+  const expectedLines = reason === undefined ? allLines : allLines.slice(0, receivedLines.length);
+  if (JSON.stringify(receivedLines) !== JSON.stringify(expectedLines))
+    throw new Error(`received ${receivedLines.join(', ')}\nwanted ${expectedLines.join(', ')}`);
+  const nextEvent = expectedEvents[receivedLines.length];
   if (reason !== undefined && reason.compactRevision > model.compactRevision)
     throw new Error(`canceled by a compaction that never happened: ${reason.compactRevision}`);
   if (
     reason !== undefined &&
     nextEvent !== undefined &&
     nextEvent.revision > reason.compactRevision &&
-    received.length > 0
+    receivedLines.length > 0
   )
-    for (const event of expectedEvents.slice(0, received.length))
+    for (const event of expectedEvents.slice(0, receivedLines.length))
       if (event.revision > reason.compactRevision)
         throw new Error('canceled although it had passed the compacted revision');
   for (const [i, event] of reader.events.entries()) {
@@ -209,7 +209,7 @@ for (const kind of backendKinds)
     const { store, dispose } = kind.open();
     const slow = new Reader();
     const fastReader = new Reader();
-    slow.room = 1;
+    slow.capacity = 1;
     store.watchHub.watch(allKeys, slow);
     store.watchHub.watch(allKeys, fastReader);
     for (let i = 0; i < 5000; i += 1) {
@@ -222,7 +222,7 @@ for (const kind of backendKinds)
     await nextTurn();
     slow.resume();
     await waitUntilSynced(store);
-    t.strictSame(slow.received, fastReader.received);
+    t.strictSame(slow.eventLines, fastReader.eventLines);
     t.ok(slow.responses.length < 50, 'missed events arrive in few responses');
     await dispose();
   });
@@ -238,7 +238,7 @@ t.test('watches with identical filters share response objects', async (t) => {
   store.txn(txnRequest(put('a', '2')), undefined);
   store.commit(2);
   t.equal(readers[0]?.responses[0], readers[1]?.responses[0]);
-  t.strictSame(prevKvReader.received, ['put a=1 2', 'put a=2 3 was 1']);
+  t.strictSame(prevKvReader.eventLines, ['put a=1 2', 'put a=2 3 was 1']);
   await dispose();
 });
 
@@ -248,7 +248,7 @@ t.test('a large revision is sent in fragments if allowed, and resumes between th
   const fragmentReader = new Reader();
   store.watchHub.watch(allKeys, whole);
   store.watchHub.watch({ ...allKeys, fragment: true }, fragmentReader);
-  fragmentReader.room = 2;
+  fragmentReader.capacity = 2;
   const value = 'v'.repeat(300_000);
   const puts = Array.from({ length: 12 }, (_, i) => put(`k${10 + i}`, value));
   store.txn(txnRequest(...puts), undefined);
@@ -270,7 +270,7 @@ t.test('a large revision is sent in fragments if allowed, and resumes between th
       [1, false],
     ],
   );
-  t.strictSame(fragmentReader.received, whole.received);
+  t.strictSame(fragmentReader.eventLines, whole.eventLines);
   await dispose();
 });
 
@@ -280,7 +280,7 @@ t.test('a watch from before the compacted revision is cancelled with that revisi
     store.txn(txnRequest(i === 5 ? remove('a') : put('a', `${i}`)), undefined);
   store.compact(6);
   store.commit(1);
-  await store.physicallyCompacted();
+  await store.waitForCompaction();
   const [lateReader, earlyReader] = [new Reader(), new Reader()];
   store.watchHub.watch({ key: bytes('a'), startRevision: 5 }, earlyReader);
   store.watchHub.watch({ key: bytes('a'), startRevision: 6 }, lateReader);
@@ -288,7 +288,7 @@ t.test('a watch from before the compacted revision is cancelled with that revisi
   const message = 'etcdserver: mvcc: required revision has been compacted';
   t.strictSame(earlyReader.cancelReasons, [{ compactRevision: 6, message }]);
   t.strictSame(earlyReader.responses, []);
-  t.strictSame(lateReader.received, ['delete a= 6', 'put a=6 7', 'put a=7 8', 'put a=8 9', 'put a=9 10']);
+  t.strictSame(lateReader.eventLines, ['delete a= 6', 'put a=6 7', 'put a=7 8', 'put a=8 9', 'put a=9 10']);
   await dispose();
 });
 
@@ -296,7 +296,7 @@ t.test('a paused watch whose history is compacted is cancelled, and skips no eve
   const { store, dispose } = memoryBackend.open();
   const reader = new Reader();
   store.watchHub.watch(allKeys, reader);
-  reader.room = 0;
+  reader.capacity = 0;
   for (let i = 0; i < 9; i += 1) store.txn(txnRequest(put('a', `${i}`)), undefined);
   store.commit(1);
   store.compact(8);
@@ -313,13 +313,13 @@ t.test(
   'progress is sent on request once the watch has caught up, and to idle watches at each tick',
   async (t) => {
     const { store, dispose } = memoryBackend.open();
-    const [requesting, idleReader, busyReader] = [new Reader(), new Reader(), new Reader()];
-    const watch = store.watchHub.watch({ key: bytes('a') }, requesting);
+    const [requester, idleReader, busyReader] = [new Reader(), new Reader(), new Reader()];
+    const watch = store.watchHub.watch({ key: bytes('a') }, requester);
     store.watchHub.watch({ key: bytes('b'), progressNotify: true }, idleReader);
     store.watchHub.watch({ key: bytes('a'), progressNotify: true }, busyReader);
     watch.requestProgress();
-    t.equal(requesting.responses[0]?.header.revision, 1);
-    requesting.room = 0;
+    t.equal(requester.responses[0]?.header.revision, 1);
+    requester.capacity = 0;
     store.txn(txnRequest(put('a', '1')), undefined);
     store.commit(1);
     watch.requestProgress();
@@ -329,10 +329,10 @@ t.test(
       [[2, 0]],
     );
     t.equal(busyReader.responses.length, 1, 'a watch that got events gets no progress');
-    requesting.resume();
+    requester.resume();
     await waitUntilSynced(store);
     t.strictSame(
-      requesting.responses.map(({ header, events }) => [header.revision, events.length]),
+      requester.responses.map(({ header, events }) => [header.revision, events.length]),
       [
         [1, 0],
         [2, 1],
@@ -356,7 +356,7 @@ t.test('a watch from a future revision gets no earlier events', async (t) => {
   }
   await waitUntilSynced(store);
   await nextTurn();
-  t.strictSame(reader.received, ['put a=3 4', 'put a=4 5']);
+  t.strictSame(reader.eventLines, ['put a=3 4', 'put a=4 5']);
   await dispose();
 });
 
@@ -386,7 +386,7 @@ t.test('watches continue after a restored snapshot', async (t) => {
   await store.restore(leader.store.snapshot());
   await waitUntilSynced(store);
   const expectedLines = [1, 2, 3, 4, 5, 6, 7, 8].map((i) => `put a=${i} ${i + 1}`);
-  t.strictSame(reader.received, expectedLines);
+  t.strictSame(reader.eventLines, expectedLines);
   for (let i = 9; i < 12; i += 1) leader.store.txn(txnRequest(put('a', `${i}`)), undefined);
   leader.store.compact(11);
   leader.store.commit(12);

@@ -8,18 +8,18 @@ import { Arena, type BodyLocation } from '../../src/mvcc/slab.js';
 t.test('values stay intact when their slab is compressed, and when they move to another slab', async (t) => {
   const arena = new Arena();
   const storeValue = (body: Buffer) => {
-    const placed: BodyLocation = { slab: undefined, offset: 0, bodyLength: body.length };
-    arena.place(placed, [body]);
-    return { placed, body };
+    const location: BodyLocation = { slab: undefined, offset: 0, bodyLength: body.length };
+    arena.place(location, [body]);
+    return { location, body };
   };
-  const isIntact = ({ placed: { slab, offset, bodyLength }, body }: ReturnType<typeof storeValue>) =>
+  const isIntact = ({ location: { slab, offset, bodyLength }, body }: ReturnType<typeof storeValue>) =>
     slab !== undefined && body.equals(slab.bytes.subarray(offset, offset + bodyLength));
   const values = Array.from({ length: 4_000 }, (_, index) => storeValue(Buffer.alloc(1_000, `${index} `)));
   const randomValue = storeValue(randomBytes(300_000));
-  const slabs = [values[2_000], values.at(-1), randomValue].map((entry) => entry?.placed.slab);
+  const slabs = [values[2_000], values.at(-1), randomValue].map((entry) => entry?.location.slab);
   const originalBuffers = slabs.map((slab) => slab?.bytes);
-  t.notOk(arena.packNext(), 'recently used slabs are not compressed');
-  while (arena.packNext());
+  t.notOk(arena.compressNext(), 'recently used slabs are not compressed');
+  while (arena.compressNext());
   t.strictSame(
     slabs.map((slab, index) => slab?.bytes !== originalBuffers[index]),
     [true, false, false],
@@ -28,9 +28,9 @@ t.test('values stay intact when their slab is compressed, and when they move to 
   t.ok([...values, randomValue, storeValue(Buffer.from('later'))].every(isIntact));
 
   const retainedValues = values.filter((_, index) => index % 10 === 0);
-  for (const { placed } of values.filter((_, index) => index % 10 !== 0))
-    if (placed.slab !== undefined) arena.free(placed.slab, placed.bodyLength);
-  for (const { placed } of retainedValues) arena.move(placed);
-  t.not(values[2_000]?.placed.slab, slabs[0]);
+  for (const { location } of values.filter((_, index) => index % 10 !== 0))
+    if (location.slab !== undefined) arena.free(location.slab, location.bodyLength);
+  for (const { location } of retainedValues) arena.move(location);
+  t.not(values[2_000]?.location.slab, slabs[0]);
   t.ok(retainedValues.every(isIntact));
 });

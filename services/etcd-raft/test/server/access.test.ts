@@ -8,7 +8,7 @@ import { createInProcessNetwork, createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { gatewayHandlers } from '../../src/gateway/index.js';
 import { openSoloServer } from '../../src/server/solo.js';
-import { refuseAccess } from '../../src/server/wire/access.js';
+import { checkMethodAccess } from '../../src/server/wire/access.js';
 import { storeService } from '../../src/server/wire/store-service.js';
 import { bytes } from './etcd-cluster.js';
 import { type GrpcMember, startGrpcMember } from './grpc-member.js';
@@ -73,8 +73,8 @@ t.test('an apiserver may write to the store; the dashboard may only read', async
 });
 
 t.test('the chaos controller can only access keys under /kubelab-verdict/', async (t) => {
-  const real = createRealWorld({ host: 'access-test' });
-  const world = { ...real, network: createInProcessNetwork(real.timers) };
+  const realWorld = createRealWorld({ host: 'access-test' });
+  const world = { ...realWorld, network: createInProcessNetwork(realWorld.timers) };
   const telemetry = silentTelemetry(world, 'etcd-raft', 'access-test');
   const { server, close } = openSoloServer(world, telemetry);
   const context = { world, telemetry, links: createLinks() };
@@ -127,12 +127,12 @@ t.test('a node may call only the health check, and the dashboard only read metho
   for (const method of wireMethods)
     t.throws(() => wire.authorize?.(node, method), { code: 'permissionDenied' });
   t.strictSame(
-    methods.filter((method) => refuseAccess(node, method) === undefined),
+    methods.filter((method) => checkMethodAccess(node, method) === undefined),
     ['/grpc.health.v1.Health/Check'],
   );
   t.strictSame(
     methods
-      .filter((method) => refuseAccess(dashboard, method) === undefined)
+      .filter((method) => checkMethodAccess(dashboard, method) === undefined)
       .map((name) => name.replace(/.*[/]/, '')),
     [
       'Range',

@@ -3,9 +3,9 @@ import { bytes, caller, EtcdCluster, readValue, put, rejectionMessage, txnOf } f
 
 const memberNames = ['a', 'b', 'c'];
 
-async function startWithAuth(seed: number): Promise<{ readonly cluster: EtcdCluster; readonly root: string }> {
+async function startWithAuth(seed: number): Promise<{ readonly cluster: EtcdCluster; readonly rootToken: string }> {
   const cluster = new EtcdCluster(seed);
-  const root = await cluster.run(async () => {
+  const rootToken = await cluster.run(async () => {
     await cluster.startAll(memberNames);
     const { auth } = cluster.follower();
     await auth.userAdd({ name: 'root', password: 'secret', noPassword: false }, caller());
@@ -13,19 +13,19 @@ async function startWithAuth(seed: number): Promise<{ readonly cluster: EtcdClus
     await auth.enable(caller());
     return (await cluster.leader().auth.authenticate('root', 'secret', caller())).token;
   });
-  return { cluster, root };
+  return { cluster, rootToken };
 }
 
 t.test('with authentication, users can only do what was granted, at any member', async (t) => {
-  const { cluster, root } = await startWithAuth(1);
+  const { cluster, rootToken } = await startWithAuth(1);
   await cluster.run(async () => {
     const { auth } = cluster.server('a');
-    await auth.roleAdd('app', caller(root));
+    await auth.roleAdd('app', caller(rootToken));
     const key = bytes('app/');
     const rangeEnd = bytes('app0');
-    await auth.roleGrantPermission('app', { type: 'readWrite', key, rangeEnd }, caller(root));
-    await auth.userAdd({ name: 'alice', password: 'pass', noPassword: false }, caller(root));
-    await auth.userGrantRole('alice', 'app', caller(root));
+    await auth.roleGrantPermission('app', { type: 'readWrite', key, rangeEnd }, caller(rootToken));
+    await auth.userAdd({ name: 'alice', password: 'pass', noPassword: false }, caller(rootToken));
+    await auth.userGrantRole('alice', 'app', caller(rootToken));
     const { token } = await cluster.server('b').auth.authenticate('alice', 'pass', caller());
     const deniedMessage = 'etcdserver: permission denied';
     for (const name of memberNames) {
@@ -59,17 +59,17 @@ t.test('with authentication, users can only do what was granted, at any member',
 });
 
 t.test('leases do not bypass permissions', async (t) => {
-  const { cluster, root } = await startWithAuth(2);
+  const { cluster, rootToken } = await startWithAuth(2);
   await cluster.run(async () => {
     const { auth } = cluster.server('a');
-    await auth.roleAdd('app', caller(root));
-    await auth.roleGrantPermission('app', { type: 'readWrite', key: bytes('mine') }, caller(root));
-    await auth.userAdd({ name: 'alice', password: '', noPassword: true }, caller(root));
-    await auth.userGrantRole('alice', 'app', caller(root));
+    await auth.roleAdd('app', caller(rootToken));
+    await auth.roleGrantPermission('app', { type: 'readWrite', key: bytes('mine') }, caller(rootToken));
+    await auth.userAdd({ name: 'alice', password: '', noPassword: true }, caller(rootToken));
+    await auth.userGrantRole('alice', 'app', caller(rootToken));
     const alice = { ...caller(), identity: { commonName: 'alice', organizations: [] } };
     const server = cluster.follower();
-    const { id } = await server.leaseGrant({ id: 0n, ttl: 60 }, caller(root));
-    await server.txn(txnOf(put('roots', '1', id)), caller(root));
+    const { id } = await server.leaseGrant({ id: 0n, ttl: 60 }, caller(rootToken));
+    await server.txn(txnOf(put('roots', '1', id)), caller(rootToken));
     const deniedMessage = 'etcdserver: permission denied';
     t.equal(await rejectionMessage(server.leaseRevoke(id, alice)), deniedMessage);
     t.equal(await rejectionMessage(server.leaseTimeToLive({ id, keys: true }, alice)), deniedMessage);
@@ -79,7 +79,7 @@ t.test('leases do not bypass permissions', async (t) => {
     t.equal(await rejectionMessage(server.leaseRevoke(aliceLease.id, alice)), 'it was not refused');
     const loginFailure = 'etcdserver: authentication failed, invalid user ID or password';
     t.equal(await rejectionMessage(server.auth.authenticate('alice', '', caller())), loginFailure);
-    await server.auth.userChangePassword('alice', 'new', caller(root));
+    await server.auth.userChangePassword('alice', 'new', caller(rootToken));
     t.equal(
       await rejectionMessage(server.auth.authenticate('alice', 'new', caller())),
       loginFailure,
@@ -89,15 +89,15 @@ t.test('leases do not bypass permissions', async (t) => {
 });
 
 t.test('logins check the password, a new password revokes tokens, and auth can be disabled', async (t) => {
-  const { cluster, root } = await startWithAuth(3);
+  const { cluster, rootToken } = await startWithAuth(3);
   await cluster.run(async () => {
     const { auth } = cluster.follower();
     const loginFailure = 'etcdserver: authentication failed, invalid user ID or password';
     t.equal(await rejectionMessage(auth.authenticate('root', 'wrong', caller())), loginFailure);
     t.equal(await rejectionMessage(auth.authenticate('nobody', 'secret', caller())), loginFailure);
-    t.match(await auth.status(caller(root)), { enabled: true });
-    await auth.userChangePassword('root', 'other', caller(root));
-    t.equal(await rejectionMessage(auth.userList(caller(root))), 'etcdserver: invalid auth token');
+    t.match(await auth.status(caller(rootToken)), { enabled: true });
+    await auth.userChangePassword('root', 'other', caller(rootToken));
+    t.equal(await rejectionMessage(auth.userList(caller(rootToken))), 'etcdserver: invalid auth token');
     const { token } = await auth.authenticate('root', 'other', caller());
     t.strictSame((await auth.userList(caller(token))).users, ['root']);
     await auth.disable(caller(token));

@@ -39,9 +39,9 @@ t.test("followers serve lease requests; an expired lease's keys are deleted in o
     // The remaining TTL is rounded down to whole seconds, as in etcd.
     t.strictSame([timeToLive.ttl, timeToLive.grantedTtl, timeToLive.keys.map(text)], [3, 4, ['x', 'y']]);
     t.strictSame((await server.leaseLeases(caller())).ids, [7n], 'the short lease has expired');
-    const renewedMs = cluster.simulation.nowMs;
+    const renewedAtMs = cluster.simulation.nowMs;
     const deletedAtMs = await waitForDeletion(cluster, 'x');
-    t.ok(deletedAtMs - renewedMs >= 4_000 && deletedAtMs - renewedMs < 4_000 + revokeDelayMs, `${deletedAtMs - renewedMs}`);
+    t.ok(deletedAtMs - renewedAtMs >= 4_000 && deletedAtMs - renewedAtMs < 4_000 + revokeDelayMs, `${deletedAtMs - renewedAtMs}`);
     const { kvs, header: laterHeader } = await server.range({ key: Buffer.from('z') }, caller());
     t.equal(kvs.length, 1);
     t.equal(laterHeader.revision, header.revision + 1);
@@ -79,12 +79,12 @@ t.test('after a leader change, a lease lasts at least its TTL, and still expires
       await cluster.leader().txn(txnOf(put('x', '1', id)), caller());
       await cluster.wait(4_000);
       await cluster.leader().leaseKeepAlive(id, caller());
-      const renewedMs = cluster.simulation.nowMs;
+      const renewedAtMs = cluster.simulation.nowMs;
       const oldLeader = cluster.leaderName() ?? '';
       cluster.crash(oldLeader);
       await cluster.waitUntil(() => cluster.leaderName() !== undefined);
       const deletedAtMs = await waitForDeletion(cluster, 'x');
-      const lifetimeMs = deletedAtMs - renewedMs;
+      const lifetimeMs = deletedAtMs - renewedAtMs;
       t.ok(lifetimeMs >= 5_000, `lived ${lifetimeMs} ms`);
       t.ok(lifetimeMs < 5_000 + 6 * electionTimeoutMs + revokeDelayMs, `lived ${lifetimeMs} ms`);
     });
@@ -105,7 +105,7 @@ t.test('after a leader change, a long lease resumes from its last checkpoint', a
     await cluster.start(leader, memberNames);
     cluster.crash(cluster.leaderName() ?? '');
     await cluster.waitUntil(() => cluster.leaderName() !== undefined);
-    const renewed = await cluster.leader().leaseTimeToLive({ id, keys: false }, caller());
-    t.ok(renewed.ttl >= 1_000, `${renewed.ttl} s left: the renewal cleared the checkpoint`);
+    const renewedLease = await cluster.leader().leaseTimeToLive({ id, keys: false }, caller());
+    t.ok(renewedLease.ttl >= 1_000, `${renewedLease.ttl} s left: the renewal cleared the checkpoint`);
   }, 1_000_000);
 });

@@ -170,18 +170,18 @@ t.test('watches deliver past and new events, and are cancelled at a compacted re
   await cluster.run(async () => {
     const server: EtcdServer = cluster.follower();
     for (const value of ['1', '2', '3']) await server.txn(txnOf(put('k', value)), caller());
-    const past = watcher();
-    server.watch({ key: bytes('k'), startRevision: 2, prevKv: true }, caller(), past.sink);
+    const historyWatch = watcher();
+    server.watch({ key: bytes('k'), startRevision: 2, prevKv: true }, caller(), historyWatch.sink);
     const idleWatch = watcher();
     server.watch({ key: bytes('none'), progressNotify: true }, caller(), idleWatch.sink);
     await server.txn(txnOf(put('k', '4')), caller());
-    await cluster.waitUntil(() => past.events.length === 4);
+    await cluster.waitUntil(() => historyWatch.events.length === 4);
     t.strictSame(
-      past.events.map(({ kv }) => text(kv.value)),
+      historyWatch.events.map(({ kv }) => text(kv.value)),
       ['1', '2', '3', '4'],
     );
     t.strictSame(
-      past.events.map(({ prevKv }) => text(prevKv?.value)),
+      historyWatch.events.map(({ prevKv }) => text(prevKv?.value)),
       ['', '1', '2', '3'],
     );
     await cluster.waitUntil(() => idleWatch.progressCount > 1);
@@ -192,7 +192,7 @@ t.test('watches deliver past and new events, and are cancelled at a compacted re
     t.equal(compactedWatch.cancelReason, '4 etcdserver: mvcc: required revision has been compacted');
     const [name] = [...cluster.members].find(([, member]) => member.server === server) ?? [''];
     await cluster.members.get(name)?.stop();
-    t.equal(past.cancelReason, '0 etcdserver: server stopped');
+    t.equal(historyWatch.cancelReason, '0 etcdserver: server stopped');
   });
 });
 
@@ -299,10 +299,10 @@ t.test('all members have the same hash, and a snapshot can be restored into a ne
 
     const newMemberNames = ['x', 'y', 'z'];
     const initialCluster = Object.fromEntries(newMemberNames.map((host) => [host, { host, port: 2380 }]));
-    const restored = new EtcdCluster(90);
-    await restored.run(async () => {
+    const restoredCluster = new EtcdCluster(90);
+    await restoredCluster.run(async () => {
       for (const name of newMemberNames) {
-        const world = restored.simulation.world(name);
+        const world = restoredCluster.simulation.world(name);
         const { log } = silentTelemetry(world, 'etcd-raft', name);
         await world.disk.writeFileAtomic('/saved', saved);
         const options = { snapshotPath: '/saved', dataDirectory: '/data', name, initialCluster, log };
@@ -314,8 +314,8 @@ t.test('all members have the same hash, and a snapshot can be restored into a ne
         const truncatedOptions = { ...options, snapshotPath: '/cut', dataDirectory: '/other' };
         await t.rejects(restoreSnapshot(world, truncatedOptions), /no whole snapshot/);
       }
-      await restored.startAll(newMemberNames);
-      const server = restored.follower();
+      await restoredCluster.startAll(newMemberNames);
+      const server = restoredCluster.follower();
       t.equal(await readValue(server, 'a'), '1');
       t.strictSame((await server.leaseTimeToLive({ id, keys: true }, caller())).keys.map(text), ['a']);
       t.strictSame((await server.auth.roleList(caller())).roles, ['reader']);
@@ -323,9 +323,9 @@ t.test('all members have the same hash, and a snapshot can be restored into a ne
       t.strictSame(members.map(({ name }) => name).sort(), newMemberNames);
       const laterWrite = await server.txn(txnOf(put('c', '3')), caller());
       t.equal(laterWrite.header.revision, header.revision + 1);
-      for (const name of newMemberNames) restored.crash(name);
-      await restored.startAll(newMemberNames);
-      t.equal(await readValue(restored.leader(), 'c'), '3');
+      for (const name of newMemberNames) restoredCluster.crash(name);
+      await restoredCluster.startAll(newMemberNames);
+      t.equal(await readValue(restoredCluster.leader(), 'c'), '3');
     });
   });
 });
@@ -364,14 +364,14 @@ t.test("a client finds the leader from the members' responses", async (t) => {
     t.strictSame((await store.leaseLeases()).ids, [id]);
     const watch = store.watch({ key: bytes('leased'), startRevision: header.revision });
     const types: string[] = [];
-    const reading = (async () => {
+    const watchLoop = (async () => {
       for await (const { events } of watch) {
         types.push(...events.map(({ type }) => type));
         if (types.length === 2) break;
       }
     })();
     await store.leaseRevoke(id);
-    await reading;
+    await watchLoop;
     t.strictSame(types, ['put', 'delete']);
     t.equal((await store.leaseKeepAlive(id)).ttl, 0);
     await store.compact(header.revision, { physical: true });

@@ -57,10 +57,10 @@ t.test('an election has one leader, and observers see every change of leader or 
   const campaign = (value: string) => member.request(electionMethods.campaign, { name, value: bytes(value) });
   const observer = member.openStream(observeMethod);
   observer.write({ name });
-  const received: (string | undefined)[] = [];
-  observer.on('data', ({ kv }) => received.push(text(kv?.value)));
+  const observedValues: (string | undefined)[] = [];
+  observer.on('data', ({ kv }) => observedValues.push(text(kv?.value)));
   const waitForValue = async (value: string) => {
-    while (received.at(-1) !== value) await once(observer, 'data');
+    while (observedValues.at(-1) !== value) await once(observer, 'data');
   };
 
   const { leader: alice } = await campaign('alice');
@@ -76,7 +76,7 @@ t.test('an election has one leader, and observers see every change of leader or 
   await member.request(electionMethods.resign, { leader: alice });
   await waitForValue('bob');
   t.equal(text((await bobCampaign).leader?.name), 'office');
-  t.strictSame(received, ['alice', 'alice, still', 'bob']);
+  t.strictSame(observedValues, ['alice', 'alice, still', 'bob']);
   observer.on('error', () => undefined);
   observer.cancel();
 });
@@ -84,13 +84,13 @@ t.test('an election has one leader, and observers see every change of leader or 
 t.test('after its last keep-alive, a client gets the response before the stream closes', async (t) => {
   const id = await grantLease();
   const stream = member.openStream(leaseKeepAliveMethod);
-  const responses: number[] = [];
-  stream.on('data', ({ ttl }) => responses.push(ttl));
+  const ttls: number[] = [];
+  stream.on('data', ({ ttl }) => ttls.push(ttl));
   const finalStatus = once(stream, 'status');
   stream.write({ id });
   stream.end();
   t.match(await finalStatus, [{ code: 0 }]);
-  t.strictSame(responses, [60]);
+  t.strictSame(ttls, [60]);
 });
 
 t.test('watches continue when their client sends no further requests', async (t) => {
@@ -99,9 +99,9 @@ t.test('watches continue when their client sends no further requests', async (t)
   stream.end();
   t.match(await once(stream, 'data'), [{ created: true }]);
   for (const value of ['1', '2']) {
-    const received = once(stream, 'data');
+    const nextResponse = once(stream, 'data');
     await member.server.txn(txnOf(put('watched', value)), caller());
-    const [{ events }] = await received;
+    const [{ events }] = await nextResponse;
     t.equal(text(events[0].kv.value), value);
   }
   stream.on('error', () => undefined);
@@ -144,23 +144,23 @@ t.test('integers above 2^53 are handled, and unknown enum values are rejected', 
 
 t.test('watches handle an int64 id and a negative start revision, and ignore unknown filters', async (t) => {
   const stream = member.openStream(watchMethod);
-  const received: unknown[] = [];
-  stream.on('data', (response) => received.push(response));
-  const responses = async (count: number) => {
-    while (received.length < count) await once(stream, 'data');
-    return received.splice(0);
+  const watchResponses: unknown[] = [];
+  stream.on('data', (response) => watchResponses.push(response));
+  const takeResponses = async (count: number) => {
+    while (watchResponses.length < count) await once(stream, 'data');
+    return watchResponses.splice(0);
   };
   stream.write({ create: { key: bytes('id'), watchId: int64Max } });
-  t.match(await responses(1), [{ watchId: int64Max, created: true }]);
+  t.match(await takeResponses(1), [{ watchId: int64Max, created: true }]);
   stream.write({ create: { key: bytes('id'), watchId: 5, startRevision: -1 } });
-  t.match(await responses(2), [
+  t.match(await takeResponses(2), [
     { watchId: 5, created: true },
     { watchId: 5, canceled: true, compactRevision: 1, cancelReason: /has been compacted/ },
   ]);
   await member.server.txn(txnOf(put('id', '1')), caller());
-  t.match(await responses(1), [{ watchId: int64Max, events: { length: 1 } }], 'the other watch continues');
+  t.match(await takeResponses(1), [{ watchId: int64Max, events: { length: 1 } }], 'the other watch continues');
   stream.write({ cancel: { watchId: int64Max } });
-  t.match(await responses(1), [{ watchId: int64Max, canceled: true }]);
+  t.match(await takeResponses(1), [{ watchId: int64Max, canceled: true }]);
   // A create request with the filters 9 (unknown) and 1 (NODELETE).
   const encodedRequest = Buffer.from('0a070a0169 2a020901'.replace(' ', ''), 'hex');
   t.strictSame(etcdMessages.watchRequest.decode(encodedRequest).create?.filters, ['noDelete']);

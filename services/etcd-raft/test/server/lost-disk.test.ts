@@ -45,8 +45,8 @@ t.test('a copy that was corrupted in transit is refused before the old data is r
   await cluster.run(async () => {
     await startWithData(cluster);
     async function* corruptedChunks() {
-      for await (const piece of withHash((await cluster.leader().snapshot(caller())).chunks))
-        yield piece.fill(255, 0, 1);
+      for await (const chunk of withHash((await cluster.leader().snapshot(caller())).chunks))
+        yield chunk.fill(255, 0, 1);
     }
     await t.rejects(folderOf(cluster, 'a').stage('id', corruptedChunks()), /the copy of the backup is damaged/);
     t.not((await cluster.simulation.world('a').disk.list('/data/wal')).length, 0, 'the log is kept');

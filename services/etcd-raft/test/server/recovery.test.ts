@@ -2,7 +2,7 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import type { StateMachine } from '../../src/contract.js';
-import { type Recovered, recover } from '../../src/server/replication/recovery.js';
+import { type RecoveredState, recover } from '../../src/server/replication/recovery.js';
 import { SnapshotStore } from '../../src/wal/snapshot-file.js';
 import { Wal } from '../../src/wal/wal.js';
 
@@ -22,12 +22,12 @@ const stateMachine: StateMachine = {
  * Simulates a follower with entries 2 to 6 of term 1 that saves a snapshot, but crashes before recording the
  * snapshot in its WAL. Restarts the follower twice, and returns the state recovered each time.
  */
-async function restartsAfter(snapshot: { index: number; term: number }): Promise<Recovered[]> {
+async function recoverTwiceAfter(snapshot: { index: number; term: number }): Promise<RecoveredState[]> {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('a');
   const { log } = silentTelemetry(world, 'test', 'a');
   const snapshots = new SnapshotStore(world.disk, '/snapshots', log);
-  const results: Recovered[] = [];
+  const results: RecoveredState[] = [];
   const work = async () => {
     const { wal } = await Wal.open(world.disk, '/wal', log);
     const entry = { term: 1, type: 'normal', data: Buffer.from('x'), headBytes: 0 } as const;
@@ -67,7 +67,7 @@ const cases = [
 
 for (const [title, snapshot, expected] of cases)
   t.test(title, async (t) => {
-    for (const { log } of await restartsAfter(snapshot)) {
+    for (const { log } of await recoverTwiceAfter(snapshot)) {
       t.strictSame({ firstIndex: log.firstIndex, lastIndex: log.lastIndex }, expected);
       t.equal(log.termAt(snapshot.index), snapshot.term);
     }

@@ -7,21 +7,21 @@ import { caller, EtcdCluster, put, txnOf } from './etcd-cluster.js';
 
 t.test("snapshot chunks are not overwritten while they wait in the stream's send queue", async (t) => {
   const cluster = new EtcdCluster(1);
-  const queued: Uint8Array[] = [];
+  const queuedChunks: Uint8Array[] = [];
   await cluster.run(async () => {
     await cluster.startAll(['a']);
     for (const letter of 'abcdefgh')
       await cluster.leader().txn(txnOf(put(letter, letter.repeat(200_000))), caller());
     const stream: Partial<WireStream> = {
       writable: async () => undefined,
-      send: ({ payload }: { payload: Uint8Array }) => queued.push(payload) > 0,
+      send: ({ payload }: { payload: Uint8Array }) => queuedChunks.push(payload) > 0,
     };
     const serve = snapshotService(cluster.leader()).stream?.[backupMethods.snapshot];
     const { identity: peer, signal } = caller();
     await serve?.(stream as WireStream, { head: {}, payload: noBytes }, { peer, signal } as RequestContext);
   });
   // The last 32 bytes of a snapshot are the SHA-256 hash of the rest.
-  const snapshotBytes = Buffer.concat(queued);
+  const snapshotBytes = Buffer.concat(queuedChunks);
   t.ok(snapshotBytes.length > 1_600_000);
   t.strictSame(createHash('sha256').update(snapshotBytes.subarray(0, -32)).digest(), snapshotBytes.subarray(-32));
 });

@@ -8,14 +8,14 @@ import { Tokens, tokenTtlMs } from '../../src/state/tokens.js';
 const key = (text: string) => new Uint8Array(Buffer.from(text));
 const tokenKey = new Uint8Array(32).fill(7);
 
-function stores(): { readonly auth: AuthStore; readonly reopened: () => AuthStore } {
+function stores(): { readonly auth: AuthStore; readonly reopen: () => AuthStore } {
   const meta = new MetaMap();
   const open = () => {
     const auth = new AuthStore(() => meta);
     auth.load();
     return auth;
   };
-  return { auth: open(), reopened: open };
+  return { auth: open(), reopen: open };
 }
 
 function principalOf(auth: AuthStore, user: string): Principal {
@@ -73,7 +73,7 @@ t.test("invalid requests are refused with etcd's error messages, and change noth
 });
 
 t.test('permissions apply to the granted ranges until they are revoked, also after a restart', async (t) => {
-  const { auth, reopened } = stores();
+  const { auth, reopen } = stores();
   addRoot(auth);
   auth.apply({ type: 'roleAdd', role: 'app' });
   const permission = { type: 'readWrite', key: key('app/'), rangeEnd: key('app0') } as const;
@@ -82,7 +82,7 @@ t.test('permissions apply to the granted ranges until they are revoked, also aft
   auth.apply({ type: 'userAdd', user: 'alice', passwordHash: '' });
   auth.apply({ type: 'userGrantRole', user: 'alice', role: 'app' });
   auth.apply({ type: 'enable', tokenKey });
-  for (const store of [auth, reopened()]) {
+  for (const store of [auth, reopen()]) {
     const alice = principalOf(store, 'alice');
     t.equal(store.checkRange(alice, { key: key('app/1') }, 'write'), undefined);
     t.equal(store.checkRange(alice, { key: key('app/'), rangeEnd: key('app0') }, 'read'), undefined);
@@ -137,12 +137,12 @@ t.test('adjacent permission ranges cover a request that spans both; ranges with 
 });
 
 t.test('a token identifies its user at any member until it expires or is revoked', async (t) => {
-  const { auth, reopened } = stores();
+  const { auth, reopen } = stores();
   addRoot(auth);
   auth.apply({ type: 'userAdd', user: 'älice.x', passwordHash: 'one' });
   auth.apply({ type: 'enable', tokenKey });
   const token = new Tokens(auth).issue('älice.x', 1_000);
-  const otherMember = reopened();
+  const otherMember = reopen();
   const tokens = new Tokens(otherMember);
   t.equal(tokens.verify(token, 1_000), 'älice.x');
   t.equal(tokens.verify(token, 1_000 + tokenTtlMs), undefined);
@@ -154,11 +154,11 @@ t.test('a token identifies its user at any member until it expires or is revoked
   t.equal(tokens.verify('nonsense', 1_000), undefined);
   otherMember.apply({ type: 'userChangePassword', user: 'älice.x', passwordHash: 'two' });
   t.equal(tokens.verify(token, 1_000), undefined);
-  const root = tokens.issue('root', 1_000);
-  t.equal(tokens.verify(root, 1_000), 'root');
+  const rootToken = tokens.issue('root', 1_000);
+  t.equal(tokens.verify(rootToken, 1_000), 'root');
   otherMember.apply({ type: 'disable' });
   otherMember.apply({ type: 'enable', tokenKey: new Uint8Array(32).fill(8) });
-  t.equal(tokens.verify(root, 1_000), undefined);
+  t.equal(tokens.verify(rootToken, 1_000), undefined);
 });
 
 t.test("each use extends a token's lifetime, even while many other tokens are issued", async (t) => {

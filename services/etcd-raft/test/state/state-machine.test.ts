@@ -51,7 +51,7 @@ function randomCommands(seed: number, count: number): readonly Command[] {
         : [{ type: 'put', key: randomKey(), value: bytes('x') }],
   });
   const roles = ['r', 's'];
-  const role = () => roles[randomInt(2)] ?? '';
+  const randomRole = () => roles[randomInt(2)] ?? '';
   const randomCommand = (offset: number): Command => {
     switch (randomInt(12)) {
       case 0:
@@ -63,13 +63,13 @@ function randomCommands(seed: number, count: number): readonly Command[] {
       case 3:
         return { type: 'compact', revision: Math.max(0, offset - 20) };
       case 4:
-        return { type: 'auth', operation: { type: 'roleAdd', role: role() } };
+        return { type: 'auth', operation: { type: 'roleAdd', role: randomRole() } };
       case 5:
-        return { type: 'auth', operation: { type: 'roleDelete', role: role() } };
+        return { type: 'auth', operation: { type: 'roleDelete', role: randomRole() } };
       case 6:
         return {
           type: 'auth',
-          operation: { type: 'roleGrantPermission', role: role(), permission: { type: 'read', key: randomKey() } },
+          operation: { type: 'roleGrantPermission', role: randomRole(), permission: { type: 'read', key: randomKey() } },
         };
       case 7:
         return { type: 'auth', operation: { type: 'userAdd', user: `u${randomInt(3)}`, passwordHash: '' } };
@@ -109,17 +109,17 @@ t.test('the same entries give the same state, whatever the batch sizes and snaps
     bootstrap(snapshotSource);
     applyAll(snapshotSource, commands.slice(0, 150), 2, 7);
     const chunks = [...snapshotSource.snapshot()].map((chunk) => new Uint8Array(chunk));
-    const restored = openState();
+    const restoredState = openState();
     // The restore must remove everything that the target contained.
-    bootstrap(restored);
-    applyAll(restored, randomCommands(seed, 50), 2, 10);
-    await restored.restore(chunks);
-    t.equal(restored.fingerprint(), snapshotSource.fingerprint());
-    t.strictSame(restored.members.configuration, configuration);
-    applyAll(restored, commands.slice(150), 152, 3);
-    t.equal(restored.fingerprint(), uninterrupted.fingerprint());
+    bootstrap(restoredState);
+    applyAll(restoredState, randomCommands(seed, 50), 2, 10);
+    await restoredState.restore(chunks);
+    t.equal(restoredState.fingerprint(), snapshotSource.fingerprint());
+    t.strictSame(restoredState.members.configuration, configuration);
+    applyAll(restoredState, commands.slice(150), 152, 3);
+    t.equal(restoredState.fingerprint(), uninterrupted.fingerprint());
     for (const id of uninterrupted.lessor.ids())
-      t.strictSame(restored.lessor.keys(id), uninterrupted.lessor.keys(id));
+      t.strictSame(restoredState.lessor.keys(id), uninterrupted.lessor.keys(id));
   }
 });
 
@@ -137,15 +137,15 @@ t.test('a reopened LMDB state reports its applied index and the configuration at
   state.finishBatch(202);
   const fingerprint = state.fingerprint();
   await state.store.close('over');
-  const reopened = openState(new LmdbBackend({ path }));
-  t.strictSame(reopened.durable, { index: 202, configuration: { ...configuration, voters } });
-  t.equal(reopened.appliedIndex, 202);
-  t.equal(reopened.fingerprint(), fingerprint);
-  t.strictSame(reopened.lessor.ids(), state.lessor.ids());
-  for (const id of state.lessor.ids()) t.strictSame(reopened.lessor.keys(id), state.lessor.keys(id));
-  t.equal(reopened.members.list.length, 2);
-  t.ok(reopened.members.wasRemoved(memberIds[2] ?? ''));
-  await reopened.store.close('over');
+  const reopenedState = openState(new LmdbBackend({ path }));
+  t.strictSame(reopenedState.durable, { index: 202, configuration: { ...configuration, voters } });
+  t.equal(reopenedState.appliedIndex, 202);
+  t.equal(reopenedState.fingerprint(), fingerprint);
+  t.strictSame(reopenedState.lessor.ids(), state.lessor.ids());
+  for (const id of state.lessor.ids()) t.strictSame(reopenedState.lessor.keys(id), state.lessor.keys(id));
+  t.equal(reopenedState.members.list.length, 2);
+  t.ok(reopenedState.members.wasRemoved(memberIds[2] ?? ''));
+  await reopenedState.store.close('over');
 });
 
 t.test('alarms block the affected operations until they are deactivated', async (t) => {

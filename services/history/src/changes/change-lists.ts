@@ -104,9 +104,9 @@ async function* matchingChanges(
 ): AsyncGenerator<Change> {
   const filterFields = ['group', 'resource', 'namespace', 'name', 'kind'] as const;
   const [group, resource, namespace, name, kind] = filterFields.map((field) => readString(fields, field));
-  const requested = { group, resource, namespace, name, kind };
+  const objectFilter = { group, resource, namespace, name, kind };
   const excludedResources = readStrings(fields, 'without', excludedResourcesMax);
-  const isVisible = await createAccessCheck(reader, requested);
+  const isVisible = await createAccessCheck(reader, objectFilter);
   const requiredTags = [
     tags.change,
     name ? tags.name(name) : [],
@@ -116,7 +116,7 @@ async function* matchingChanges(
   const filter = { requiredTags, byPeople: fields.byPeople === true, ...readPeriod(fields) };
   for await (const { change } of log.search({ signal, ...filter, ...search })) {
     if (change.heartbeats !== undefined || !matchesFilter(change)) continue;
-    if (filterFields.some((field) => (requested[field] ?? change[field]) !== change[field])) continue;
+    if (filterFields.some((field) => (objectFilter[field] ?? change[field]) !== change[field])) continue;
     if (
       excludedResources.includes(change.group === '' ? change.resource : `${change.resource}.${change.group}`)
     )

@@ -74,7 +74,7 @@ export class ChangeLog implements LaneSink {
   }
 
   async append({ cursor }: Batch['head'], body: Uint8Array): Promise<void> {
-    const records = splitLines(body).map(parse);
+    const records = splitLines(body).map(parseChange);
     const times = records.map(({ change }) => change.timeMs);
     const revisions = records.map(({ change }) => change.revision);
     const head: ChangeHead = {
@@ -101,7 +101,7 @@ export class ChangeLog implements LaneSink {
       if (highestRevision <= afterRevision || lowestRevision > untilRevision) continue;
       if (search.byPeople && block.head.byPrograms) continue;
       for (const line of linesOf(block).reverse()) {
-        const record = parse(line);
+        const record = parseChange(line);
         if (search.byPeople && isBySystemUser(record)) continue;
         const { timeMs, revision } = record.change;
         const isInPeriod = timeMs >= sinceMs && timeMs <= untilMs;
@@ -111,7 +111,7 @@ export class ChangeLog implements LaneSink {
   }
 }
 
-function parse(line: string): StoredChange {
+function parseChange(line: string): StoredChange {
   const objectStart = line.indexOf(objectFieldMarker);
   return { change: JSON.parse(objectStart < 0 ? line : `${line.slice(0, objectStart)}}`), line };
 }
@@ -120,7 +120,7 @@ function isBySystemUser({ change }: StoredChange): boolean {
   return /^(system:|kubelab:|apiserver-\d+$)/.test(change.user);
 }
 
-export function recordOf({ line }: StoredChange): ChangeRecord {
+export function parseFullRecord({ line }: StoredChange): ChangeRecord {
   return JSON.parse(line);
 }
 
@@ -136,7 +136,7 @@ export function involvedObjectOf({ object }: ChangeRecord): Readonly<Record<stri
 function tagsOf(record: StoredChange): string[] {
   const { change } = record;
   if (change.heartbeats !== undefined) return [tags.name(change.name)];
-  const { uid, name } = isEvent(change) ? involvedObjectOf(recordOf(record)) : {};
+  const { uid, name } = isEvent(change) ? involvedObjectOf(parseFullRecord(record)) : {};
   return [
     tags.change,
     tags.name(change.name),

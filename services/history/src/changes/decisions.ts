@@ -14,7 +14,7 @@ interface Placement {
   readonly decision: unknown;
 }
 
-const parse = (line: string): Placement => JSON.parse(line);
+const parsePlacement = (line: string): Placement => JSON.parse(line);
 
 /**
  * Stores why each pod was scheduled to its node, and serves the `history.decision` RPC. Given a pod's `uid`,
@@ -25,7 +25,7 @@ export async function recordDecisions({ world, folder }: RecorderContext): Promi
   const decisions: LaneSink = {
     cursor: (source) => log.cursor(source),
     append: (head, body) => {
-      const tags = tagHashes(splitLines(body).map((line) => parse(line).uid));
+      const tags = tagHashes(splitLines(body).map((line) => parsePlacement(line).uid));
       return log.append({ tags, ...head }, body);
     },
   };
@@ -36,7 +36,7 @@ export async function recordDecisions({ world, folder }: RecorderContext): Promi
         reader.requireOperator('the decisions of schedulers');
         const uid = readString(fields, 'uid') ?? '';
         for await (const block of log.search({ tags: [uid], signal })) {
-          const placements = linesOf(block).map(parse);
+          const placements = linesOf(block).map(parsePlacement);
           const match = placements.find((placement) => placement.uid === uid);
           if (match !== undefined) return { decision: match.decision };
         }

@@ -4,7 +4,7 @@ import { WireError } from '@kubelab/wire';
 import { toEdits } from '../diagnosis/edits.js';
 import type { Query } from '../recorder.js';
 import { readString } from '../request-fields.js';
-import { type ChangeLog, recordOf, tags } from './change-log.js';
+import { type ChangeLog, parseFullRecord, tags } from './change-log.js';
 import { LatestItems } from './latest.js';
 import { createAccessCheck } from './permissions.js';
 
@@ -48,7 +48,7 @@ export async function findEdits(
     const { change, line } = storedChange;
     if (change.group !== group || change.resource !== resource || change.namespace !== namespace) continue;
     if ((name ?? change.name) === change.name)
-      newestRecords.add(recordOf(storedChange), change.timeMs, Buffer.byteLength(line));
+      newestRecords.add(parseFullRecord(storedChange), change.timeMs, Buffer.byteLength(line));
   }
   return toEdits(sortChanges(newestRecords.finish()), nowMs);
 }

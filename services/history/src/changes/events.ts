@@ -1,7 +1,7 @@
 import type { EventList } from '@kubelab/history/changes';
 import type { Query } from '../recorder.js';
 import { readPeriod, readString } from '../request-fields.js';
-import { type ChangeLog, involvedObjectOf, isEvent, recordOf, tags } from './change-log.js';
+import { type ChangeLog, involvedObjectOf, isEvent, parseFullRecord, tags } from './change-log.js';
 import { readLimit } from './fields.js';
 import { LatestItems } from './latest.js';
 import { createAccessCheck } from './permissions.js';
@@ -28,7 +28,7 @@ export async function listEvents(log: ChangeLog, { fields, reader, signal }: Que
     const { change, line } = storedChange;
     if (!isEvent(change) || change.type === 'deleted') continue;
     if ((namespace ?? change.namespace) !== change.namespace) continue;
-    const record = recordOf(storedChange);
+    const record = parseFullRecord(storedChange);
     const subject = involvedObjectOf(record);
     if (
       Object.entries(objectFilter).some(([field, value]) => value !== undefined && subject[field] !== value)

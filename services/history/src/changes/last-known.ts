@@ -6,7 +6,7 @@ import { limits, WireError } from '@kubelab/wire';
 import { waitForAbort } from '@kubelab/world';
 import type { Recorder, RecorderContext, Source } from '../recorder.js';
 import { readString } from '../request-fields.js';
-import { type ChangeLog, recordOf, tags } from './change-log.js';
+import { type ChangeLog, parseFullRecord, tags } from './change-log.js';
 import { decodeObjects, type Snapshot, Snapshots, withoutFieldSets } from './snapshots.js';
 
 const responseBytesMax = 6 * 2 ** 20;
@@ -59,7 +59,7 @@ export function recordLastKnown(context: RecorderContext, api: ApiTransport, cha
         const connectedApiservers = sources.list().filter((source) => isApiserver(source) && source.client.connected);
         const contactAtMs = Math.max(contactLostAtMs, ...connectedApiservers.map(({ client }) => lastContactAtMs(client.silentMs)));
         return {
-          items: await replay(changes, snapshot, query, signal),
+          items: await replayChanges(changes, snapshot, query, signal),
           asOfMs: contactAtMs || changes.log.newestMs,
           lastWriteMs: changes.log.newestMs,
           isComplete: snapshots.isComplete(query),
@@ -80,7 +80,7 @@ function isNewer(version: Version, other: Version | undefined): boolean {
   return Math.abs(differenceMs) > revisionOrderWindowMs ? differenceMs > 0 : version.revision > other.revision;
 }
 
-async function replay(
+async function replayChanges(
   changes: ChangeLog,
   snapshot: Snapshot | undefined,
   { group, resource, namespace }: LastKnownQuery,
@@ -104,7 +104,7 @@ async function replay(
     if ((namespace ?? change.namespace) !== change.namespace || !isNewer(change, versions.get(key))) continue;
     versions.set(key, { revision: change.revision, timeMs: change.timeMs });
     objects.delete(key);
-    const object = change.type === 'deleted' ? undefined : recordOf(storedChange).object;
+    const object = change.type === 'deleted' ? undefined : parseFullRecord(storedChange).object;
     if (!isKubeObject(object)) continue;
     addObject(
       withoutFieldSets({

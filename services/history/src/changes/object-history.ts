@@ -12,7 +12,7 @@ import { WireError } from '@kubelab/wire';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { Query } from '../recorder.js';
 import { readPeriod, readString } from '../request-fields.js';
-import { type ChangeLog, recordOf, tags } from './change-log.js';
+import { type ChangeLog, parseFullRecord, tags } from './change-log.js';
 import { readLimit, readRevision } from './fields.js';
 import { LatestItems } from './latest.js';
 import { requireObjectAccess } from './permissions.js';
@@ -62,7 +62,7 @@ async function findLatestRecords(
   for await (const storedChange of log.search(search)) {
     const { change, line } = storedChange;
     if (!isSameObject(change, location)) continue;
-    if (change.heartbeats === undefined) newestRecords.add(recordOf(storedChange), change.timeMs, Buffer.byteLength(line));
+    if (change.heartbeats === undefined) newestRecords.add(parseFullRecord(storedChange), change.timeMs, Buffer.byteLength(line));
     else if (heartbeats.length < heartbeatsMax) heartbeats.push(change);
   }
   const changes = newestRecords.finish();

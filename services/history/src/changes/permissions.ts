@@ -19,19 +19,19 @@ export async function requireObjectAccess(reader: Reader, location: ObjectLocati
  */
 export async function createAccessCheck(
   reader: Reader,
-  requested: { readonly [Field in keyof ObjectLocation]?: string | undefined },
+  objectFilter: { readonly [Field in keyof ObjectLocation]?: string | undefined },
 ): Promise<(location: ObjectLocation) => Promise<boolean>> {
-  const { group, resource, namespace, name } = requested;
+  const { group, resource, namespace, name } = objectFilter;
   if (group !== undefined && resource !== undefined && namespace !== undefined) {
     if (name === undefined) await reader.require(listPermission({ group, resource, namespace }));
     else await requireObjectAccess(reader, { group, resource, namespace, name });
   }
   const verdicts = new Map<string, boolean>();
-  let reviewed = 0;
+  let checkedCount = 0;
   const isAllowed = async (location: ObjectLocation) => {
     if (await reader.isAllowed(listPermission({ ...location, namespace: '' }))) return true;
-    reviewed += 1;
-    if (reviewed > collectionsMax)
+    checkedCount += 1;
+    if (checkedCount > collectionsMax)
       throw new WireError('resourceExhausted', 'too many permissions to check: choose a namespace or a kind');
     if (await reader.isAllowed(listPermission(location))) return true;
     return name !== undefined && reader.isAllowed({ ...listPermission(location), verb: 'get', name });

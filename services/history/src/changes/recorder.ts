@@ -12,7 +12,7 @@ import { listSpans, listTraces } from './traces.js';
 // check access or renew Leases; all other spans are notable.
 const changesDiskShare = 0.17;
 const notableSpansDiskShare = 0.09;
-const routineSpansShare = 0.01;
+const routineSpansDiskShare = 0.01;
 
 /**
  * Stores the writes to API objects, including Events, and the spans of sampled traces. Returns the sinks for
@@ -28,7 +28,7 @@ export async function recordChanges({
   const changes = new ChangeLog(await openLog<ChangeHead>('changes', changesDiskShare));
   const spans = new SpanLog({
     notable: await openLog<SpanHead>('spans', notableSpansDiskShare),
-    routine: await openLog<SpanHead>('routine-spans', routineSpansShare),
+    routine: await openLog<SpanHead>('routine-spans', routineSpansDiskShare),
   });
   return {
     changes,

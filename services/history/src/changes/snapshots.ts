@@ -10,7 +10,7 @@ import { type Position, splitLines } from './tagged-log.js';
 
 const checkEveryMs = 5_000;
 /** A kind is listed again this long after a write, which limits the writes that a query has to replay. */
-const refreshMs = 300_000;
+const refreshDelayMs = 300_000;
 const pageSize = 200;
 /** Limit of one kind's compressed pages. Further objects are omitted. */
 const snapshotBytesMax = 2 * 2 ** 20;
@@ -62,7 +62,7 @@ export class Snapshots {
     this.#context = context;
     this.#api = api;
     this.#changes = changes;
-    const delayMs = Math.min(refreshMs, context.folder.limits.ageMaxMs / 2);
+    const delayMs = Math.min(refreshDelayMs, context.folder.limits.ageMaxMs / 2);
     changes.onChange(({ change: { group, resource, revision, heartbeats } }) => {
       const kind = listedKinds.find((candidate) => candidate.resource === resource && candidate.group === group);
       if (kind === undefined || heartbeats !== undefined) return;
@@ -120,7 +120,7 @@ export class Snapshots {
     let bytes = 0;
     let token: string | undefined;
     for (;;) {
-      const { apiVersion, metadata, items } = await this.#page(kind, token);
+      const { apiVersion, metadata, items } = await this.#fetchPage(kind, token);
       const lines = items.map((item) =>
         withoutCredentials(kind, JSON.stringify(withoutFieldSets({ ...item, apiVersion, kind: kind.kind }))),
       );
@@ -134,7 +134,7 @@ export class Snapshots {
     }
   }
 
-  async #page(kind: KindInfo, token: string | undefined): Promise<Page> {
+  async #fetchPage(kind: KindInfo, token: string | undefined): Promise<Page> {
     const response = await this.#api.request({
       method: 'GET',
       path: objectPath(kind),

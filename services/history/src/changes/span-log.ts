@@ -50,15 +50,15 @@ export class SpanLog implements LaneSink {
     for (const { span } of lines) if (isNotable(span)) this.#markNotable(span.traceId);
     const isInNotableTrace = ({ span }: SpanLine) => this.#notableIds.has(span.traceId);
     const notableLines = [...this.#undecided, ...lines].filter(isInNotableTrace);
-    const routine = lines.filter((line) => !isInNotableTrace(line));
+    const routineLines = lines.filter((line) => !isInNotableTrace(line));
     this.#undecided = trimToByteLimit([
       ...this.#undecided.filter((line) => !isInNotableTrace(line)),
-      ...routine.map(copyLine),
+      ...routineLines.map(copyLine),
     ]);
     // Store the source's cursor only with the last write, so that the source resends the batch after a crash
     // between the two writes.
-    await appendBlock(this.notable, notableLines, routine.length === 0 ? cursor : undefined);
-    await appendBlock(this.routine, routine, cursor);
+    await appendBlock(this.notable, notableLines, routineLines.length === 0 ? cursor : undefined);
+    await appendBlock(this.routine, routineLines, cursor);
   }
 
   #markNotable(traceId: string): void {

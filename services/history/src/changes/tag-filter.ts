@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib';
 
 /** With 5,000 different tags in a segment, the false positive rate is about 1 in 800. */
 const filterBits = 2 ** 17;
-const probes = 3;
+const probeCount = 3;
 
 export function hashTag(tag: string): number {
   return crc32(tag);
@@ -20,7 +20,7 @@ export class TagFilter {
   }
 
   mayContain(hash: number): boolean {
-    for (let probe = 0; probe < probes; probe += 1) {
+    for (let probe = 0; probe < probeCount; probe += 1) {
       const bit = bitOf(hash, probe);
       if (((this.#bytes[bit >> 3] ?? 0) & (1 << (bit & 7))) === 0) return false;
     }
@@ -28,7 +28,7 @@ export class TagFilter {
   }
 
   #add(hash: number): void {
-    for (let probe = 0; probe < probes; probe += 1) {
+    for (let probe = 0; probe < probeCount; probe += 1) {
       const bit = bitOf(hash, probe);
       this.#bytes[bit >> 3] = (this.#bytes[bit >> 3] ?? 0) | (1 << (bit & 7));
     }

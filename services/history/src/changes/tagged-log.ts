@@ -78,15 +78,15 @@ export class TaggedLog<Head extends TaggedHead = TaggedHead> {
     const { sinceMs = 0, untilMs = Number.POSITIVE_INFINITY, after, cutoffMs, signal } = search;
     const { clock, timers } = this.#world;
     const anyOfHashes = search.tags && new Set(tagHashes(search.tags));
-    const required = tagHashes(search.requiredTags ?? []);
+    const requiredHashes = tagHashes(search.requiredTags ?? []);
     const matchesTags = ({ tags }: TaggedHead) =>
-      (!anyOfHashes || tags.some((tag) => anyOfHashes.has(tag))) && required.every((tag) => tags.includes(tag));
+      (!anyOfHashes || tags.some((tag) => anyOfHashes.has(tag))) && requiredHashes.every((tag) => tags.includes(tag));
     const isInPeriod = ({ fromMs, toMs }: BlockHead) =>
       fromMs <= untilMs && toMs >= Math.max(sinceMs, cutoffMs?.() ?? 0);
     let yieldedAtMs = clock.monotonicMs();
     for (const segment of this.#log.segments(search).toReversed()) {
       if (segment.number < (after?.segment ?? 0)) return;
-      if (!isInPeriod(segment) || this.#lacksTags(segment, anyOfHashes, required)) continue;
+      if (!isInPeriod(segment) || this.#lacksTags(segment, anyOfHashes, requiredHashes)) continue;
       signal.throwIfAborted();
       const blocks = await this.#readBlocks(segment, segment.number === after?.segment ? after.bytes : 0);
       for (const block of blocks.reverse()) {
@@ -102,12 +102,12 @@ export class TaggedLog<Head extends TaggedHead = TaggedHead> {
   #lacksTags(
     segment: Segment,
     anyOfHashes: ReadonlySet<number> | undefined,
-    required: readonly number[],
+    requiredHashes: readonly number[],
   ): boolean {
     const cachedFilter = this.#filters.get(segment);
     if (cachedFilter?.bytes !== segment.bytes) return false;
     const lacksTag = (hash: number) => !cachedFilter.filter.mayContain(hash);
-    return required.some(lacksTag) || (anyOfHashes !== undefined && [...anyOfHashes].every(lacksTag));
+    return requiredHashes.some(lacksTag) || (anyOfHashes !== undefined && [...anyOfHashes].every(lacksTag));
   }
 
   async #readBlocks(segment: Segment, start: number): Promise<Block<Head>[]> {

@@ -26,8 +26,8 @@ const summariesMax = 10_000;
 export async function listTraces(log: SpanLog, query: Query): Promise<TraceList> {
   query.reader.requireOperator('traces');
   const limit = readLimit(query.fields, tracesMax);
-  const routine = query.fields.routine === true ? await findSummaries(log.routine, query, limit) : [];
-  const allTraces = [...routine, ...(await findSummaries(log.notable, query, limit))];
+  const routineTraces = query.fields.routine === true ? await findSummaries(log.routine, query, limit) : [];
+  const allTraces = [...routineTraces, ...(await findSummaries(log.notable, query, limit))];
   // A notable trace may have its first spans in the routine log. The summary from the notable log wins.
   const traces = [...new Map(allTraces.map((trace) => [trace.traceId, trace])).values()];
   traces.sort((a, b) => b.startMs - a.startMs);

@@ -1,4 +1,4 @@
-import { dialWire, type MaybeLive, PerEntry, type WireContext } from '@kubelab/wire';
+import { dialWire, type MaybeLive, ResourceMap, type WireContext } from '@kubelab/wire';
 import { type Address, waitForAbort, type TlsMaterial } from '@kubelab/world';
 import type { Source, Sources } from '../recorder.js';
 
@@ -15,7 +15,7 @@ export function dialSources(
   stopping: AbortSignal,
 ): Sources {
   const sourceListeners = new Set<(source: Source) => void>();
-  const sources = new PerEntry(addresses, (name, address) => {
+  const sources = new ResourceMap(addresses, (name, address) => {
     const source = dialSource(context, tls, name, address);
     for (const startTask of sourceListeners) startTask(source);
     return source;

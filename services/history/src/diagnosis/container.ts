@@ -129,23 +129,23 @@ async function diagnoseTermination(context: ContainerCase): Promise<Finding> {
     );
     return { ...oomFinding, changes: markCircumstantial(oomFinding.changes, ({ field }) => !field.includes('.env')) };
   }
-  const warning = await probeWarning(context, /^(Liveness|Startup)/);
+  const warning = await findProbeWarning(context, /^(Liveness|Startup)/);
   if (warning !== undefined && timeOf(warning.lastTimestamp) >= sinceMs) {
     const graceMs = (pod.spec?.terminationGracePeriodSeconds ?? 30) * 1_000;
     const suspect = inferredSuspect(
       `livenessProbe|startupProbe|ports|${programFields}`,
       steadyMs + toleratedMs(container.livenessProbe) + graceMs,
     );
-    const restarted = await failureFinding(`was restarted by the kubelet: ${warning.message}`, suspect);
-    return explainProgramFailure(context, restarted, { output: `${warning.message} ${output}`, sinceMs });
+    const restartFinding = await failureFinding(`was restarted by the kubelet: ${warning.message}`, suspect);
+    return explainProgramFailure(context, restartFinding, { output: `${warning.message} ${output}`, sinceMs });
   }
   const exitFinding = await failureFinding(
     `terminated with exit code ${exitCode}`,
     inferredSuspect(programFields),
     ...configSuspects(context),
   );
-  const previous = status.state?.terminated ? '' : ' --previous';
-  const remedy = `To see its logs, run 'kubectl logs -n ${ref.namespace} ${ref.name} -c ${container.name}${previous}'.`;
+  const previousFlag = status.state?.terminated ? '' : ' --previous';
+  const remedy = `To see its logs, run 'kubectl logs -n ${ref.namespace} ${ref.name} -c ${container.name}${previousFlag}'.`;
   return explainProgramFailure(context, { ...exitFinding, remedy }, { output, sinceMs });
 }
 
@@ -167,7 +167,7 @@ async function diagnoseProbe(context: ContainerCase, startedMs: number): Promise
   const { evidence, pod, container, status } = context;
   const ref = refOf(pod);
   const isStarting = status.started === false && container.startupProbe !== undefined;
-  const warning = await probeWarning(context, isStarting ? /^Startup/ : /^Readiness/);
+  const warning = await findProbeWarning(context, isStarting ? /^Startup/ : /^Readiness/);
   const { initialDelaySeconds = 0, periodSeconds = 10 } = container.readinessProbe ?? {};
   const firstPeriodMs = (initialDelaySeconds + periodSeconds) * 1_000;
   const readyUntilMs = timeOf(conditionOf(pod, 'ContainersReady')?.lastTransitionTime);
@@ -218,7 +218,7 @@ async function diagnoseProbe(context: ContainerCase, startedMs: number): Promise
   });
 }
 
-function probeWarning({ evidence, pod, container }: ContainerCase, messagePattern: RegExp) {
+function findProbeWarning({ evidence, pod, container }: ContainerCase, messagePattern: RegExp) {
   return warningOf(
     evidence,
     pod,
@@ -242,9 +242,9 @@ function configSuspects({ pod, container, status }: ContainerCase): Suspect[] {
   // condition's last transition.
   const failingSinceMs =
     timeOf(conditionOf(pod, 'Ready')?.lastTransitionTime) - status.restartCount * backOffMsMax;
-  const recentMs = Math.max(failingSinceMs, timeOf(pod.metadata.creationTimestamp)) - configWindowMs;
+  const windowStartMs = Math.max(failingSinceMs, timeOf(pod.metadata.creationTimestamp)) - configWindowMs;
   // Also include every change since a running container started, because the container may still use the old
   // values.
-  const sinceMs = Math.min(recentMs, timeOf(status.state?.running?.startedAt) || recentMs);
+  const sinceMs = Math.min(windowStartMs, timeOf(status.state?.running?.startedAt) || windowStartMs);
   return configEditSuspects(pod, container).map((suspect) => ({ ...suspect, sinceMs }));
 }

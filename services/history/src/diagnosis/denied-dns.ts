@@ -2,7 +2,7 @@ import type { Pod, Service } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import { systemServices } from '@kubelab/telemetry/connections';
 import type { Evidence, FailedConnection, Finding } from './contract.js';
-import { prependSymptom, createFinding, probablyBecause, refOf, timeOf } from './findings.js';
+import { prependSymptom, createFinding, appendProbableCause, refOf, timeOf } from './findings.js';
 import { sameMomentMs, socketsOf, staleMs } from './observed-traffic.js';
 import { diagnoseDenial } from './policies.js';
 
@@ -26,20 +26,20 @@ export function deniedDnsClients(failures: readonly FailedConnection[]): string[
  * Such a pod cannot resolve Service names, so the outage appears in no Service's failed connections.
  */
 export async function diagnoseDeniedDns(evidence: Evidence, pod: Pod): Promise<Finding | undefined> {
-  const query = (await evidence.failedConnections()).find(
+  const deniedQuery = (await evidence.failedConnections()).find(
     (failure) => isDeniedQuery(failure) && failure.clientPod === keyOf(pod),
   );
-  if (query === undefined || pod.metadata.deletionTimestamp || pod.status?.phase !== 'Running')
+  if (deniedQuery === undefined || pod.metadata.deletionTimestamp || pod.status?.phase !== 'Running')
     return undefined;
   const dnsService = (await evidence.list('Service', 'kube-system')).find(
-    (candidate) => keyOf(candidate) === query.service,
+    (candidate) => keyOf(candidate) === deniedQuery.service,
   );
   const denial = dnsService && (await diagnoseDenial(evidence, pod, dnsService));
   const change = denial?.changes.at(-1);
   if (denial === undefined || change === undefined) return undefined;
   const podPredatesChange = timeOf(pod.metadata.creationTimestamp) + sameMomentMs < change.timeMs;
   // The policies of one manifest arrive one by one, so the first queries may be denied by accident.
-  if (!podPredatesChange || query.timeMs < change.timeMs + sameMomentMs) return undefined;
+  if (!podPredatesChange || deniedQuery.timeMs < change.timeMs + sameMomentMs) return undefined;
   return { ...prependSymptom(refOf(pod), 'cannot resolve names', denial), symptom: 'deniedDns' };
 }
 
@@ -85,7 +85,7 @@ export async function diagnoseLostClients(
     const change = cause?.changes.at(-1);
     if (cause === undefined || change === undefined) continue;
     if (Math.abs(change.timeMs - succeededMs) < sameMomentMs)
-      return probablyBecause(createFinding('doubtful', refOf(service), 'no longer receives connections'), cause);
+      return appendProbableCause(createFinding('doubtful', refOf(service), 'no longer receives connections'), cause);
   }
   return undefined;
 }

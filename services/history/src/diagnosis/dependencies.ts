@@ -3,7 +3,7 @@ import { keyOf } from '@kubelab/client';
 import { systemServices } from '@kubelab/telemetry/connections';
 import { blame } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
-import { readyCount } from './endpoints.js';
+import { countReadyEndpoints } from './endpoints.js';
 import { conditionOf, createFinding, refOf, timeOf } from './findings.js';
 import { sameMomentMs, socketsOf } from './observed-traffic.js';
 import { diagnoseDenial } from './policies.js';
@@ -94,8 +94,8 @@ export async function servicesNamedBy(evidence: Evidence, pod: Pod): Promise<Ser
 /** Returns the words in the container's settings or output that may be host names. */
 function extractHostNames(container: Container, output: string): Set<string> {
   const { command = [], args = [], env = [], readinessProbe, livenessProbe, startupProbe } = container;
-  const probes = [readinessProbe, livenessProbe, startupProbe].flatMap((probe) => probe?.exec?.command ?? []);
-  const text = [output, ...command, ...args, ...probes, ...env.map(({ value }) => value)].join(' ');
+  const probeCommands = [readinessProbe, livenessProbe, startupProbe].flatMap((probe) => probe?.exec?.command ?? []);
+  const text = [output, ...command, ...args, ...probeCommands, ...env.map(({ value }) => value)].join(' ');
   // A slash begins a host name only in a URL, so /srv/db does not name the Service db.
   const words = text.replaceAll('://', ' ').split(/[^\w./-]+/);
   return new Set(words.map((word) => word.replace(/(\/|\.svc\b).*/, '')));
@@ -116,7 +116,7 @@ async function diagnoseNoEndpoints(
 ): Promise<Finding | undefined> {
   const ref = refOf(service);
   const slices = await evidence.list('EndpointSlice', ref.namespace);
-  if (service.spec?.type === 'ExternalName' || readyCount(keyOf(service), slices) > 0) return undefined;
+  if (service.spec?.type === 'ExternalName' || countReadyEndpoints(keyOf(service), slices) > 0) return undefined;
   const workloads = [
     ...(await evidence.list('Deployment', ref.namespace)),
     ...(await evidence.list('StatefulSet', ref.namespace)),

@@ -19,6 +19,6 @@ export function readyEndpointNames({ metadata, ports, endpoints }: EndpointSlice
 }
 
 /** Returns the number of ready endpoints of the Service `NAMESPACE/NAME`. */
-export function readyCount(service: string, slices: readonly EndpointSlice[]): number {
+export function countReadyEndpoints(service: string, slices: readonly EndpointSlice[]): number {
   return new Set(slices.filter((slice) => serviceOf(slice) === service).flatMap(readyEndpointNames)).size;
 }

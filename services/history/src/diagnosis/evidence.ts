@@ -65,7 +65,7 @@ export const listedKinds: readonly KindInfo[] = (
  */
 export function gatherEvidence(
   client: Client,
-  recorded: RecordedEvidence,
+  recordedEvidence: RecordedEvidence,
   nowMs: number,
   options: { readonly readsSecrets?: boolean } = {},
 ): Evidence {
@@ -74,7 +74,7 @@ export function gatherEvidence(
     if (!responses.has(key)) responses.set(key, fetch());
     return responses.get(key) as Promise<T>;
   };
-  const raw: Omit<Evidence, 'redactOutput'> = {
+  const unredactedEvidence: Omit<Evidence, 'redactOutput'> = {
     nowMs,
     list: <Kind extends keyof ObjectsByKind>(kind: Kind, namespace = '') =>
       fetchOnce(`list ${kind} ${namespace}`, async () => {
@@ -88,13 +88,13 @@ export function gatherEvidence(
     edits: ({ kind, namespace, name }) => {
       const { group, resource } = lookUpKind(kind);
       return fetchOnce(`edits ${kind} ${namespace} ${name}`, () =>
-        recorded.edits({ group, resource, namespace, name }),
+        recordedEvidence.edits({ group, resource, namespace, name }),
       );
     },
-    traffic: (service) => fetchOnce(`traffic ${service}`, () => recorded.traffic(service)),
-    sockets: (namespace) => fetchOnce(`sockets ${namespace}`, () => recorded.sockets(namespace)),
-    failedConnections: () => fetchOnce('failedConnections', recorded.failedConnections),
-    lastLogLine: recorded.lastLogLine,
+    traffic: (service) => fetchOnce(`traffic ${service}`, () => recordedEvidence.traffic(service)),
+    sockets: (namespace) => fetchOnce(`sockets ${namespace}`, () => recordedEvidence.sockets(namespace)),
+    failedConnections: () => fetchOnce('failedConnections', recordedEvidence.failedConnections),
+    lastLogLine: recordedEvidence.lastLogLine,
     secretType: async ({ namespace, name }) => {
       if (!options.readsSecrets) return undefined;
       try {
@@ -106,5 +106,5 @@ export function gatherEvidence(
       }
     },
   };
-  return redactEvidence(raw, options.readsSecrets ? client : undefined);
+  return redactEvidence(unredactedEvidence, options.readsSecrets ? client : undefined);
 }

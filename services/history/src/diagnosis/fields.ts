@@ -20,7 +20,7 @@ export function changedFields({ change, before, after }: Edit): FieldChange[] {
   }));
   const visit = (field: string, oldValue: unknown, newValue: unknown): void => {
     if (ignoredFields.test(field) || deepEqual(oldValue, newValue)) return;
-    const [oldChildren, newChildren] = [partsOf(oldValue), partsOf(newValue)];
+    const [oldChildren, newChildren] = [childrenOf(oldValue), childrenOf(newValue)];
     if (oldChildren !== undefined && newChildren !== undefined && !atomicFields.test(field)) {
       for (const pathSegment of new Set([...oldChildren.keys(), ...newChildren.keys()]))
         visit(field === '' ? pathSegment.slice(1) : `${field}${pathSegment}`, oldChildren.get(pathSegment), newChildren.get(pathSegment));
@@ -35,7 +35,7 @@ export function changedFields({ change, before, after }: Edit): FieldChange[] {
   return changes;
 }
 
-function partsOf(value: unknown = {}): Map<string, unknown> | undefined {
+function childrenOf(value: unknown = {}): Map<string, unknown> | undefined {
   if (isObject(value)) return new Map(Object.entries(value).map(([key, child]) => [`.${key}`, child]));
   if (!Array.isArray(value) || !value.every(isObject)) return undefined;
   return new Map(value.map((item, index) => [`[${item.name || index}]`, item]));

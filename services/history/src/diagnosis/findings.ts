@@ -44,7 +44,7 @@ export function prependSymptom(
  * Appends an inferred cause to a symptom. Drops the symptom's changes that were suspected only because of
  * their timing.
  */
-export function probablyBecause(symptom: Finding, cause: Finding): Finding {
+export function appendProbableCause(symptom: Finding, cause: Finding): Finding {
   const symptomChanges = symptom.changes.filter(
     ({ type, timeMs, isCircumstantial }) =>
       type !== 'created' && !isCircumstantial && cause.changes.every((other) => other.timeMs !== timeMs),
@@ -93,11 +93,11 @@ export async function get<Kind extends keyof ObjectsByKind>(
 export async function warningOf(
   evidence: Evidence,
   { metadata }: KubeObject,
-  reasons: RegExp,
+  reasonPattern: RegExp,
   matches: (event: Event) => boolean = () => true,
 ): Promise<Event | undefined> {
   return (await evidence.list('Event', metadata.namespace))
-    .filter(({ involvedObject, reason = '' }) => involvedObject.uid === metadata.uid && reasons.test(reason))
+    .filter(({ involvedObject, reason = '' }) => involvedObject.uid === metadata.uid && reasonPattern.test(reason))
     .sort((a, b) => Number(a.metadata.resourceVersion) - Number(b.metadata.resourceVersion))
     .findLast(matches);
 }

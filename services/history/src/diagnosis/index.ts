@@ -15,9 +15,9 @@ export type {
 export { diagnoseLostClients, diagnoseNameLookup } from './denied-dns.js';
 export { servicesNamedBy } from './dependencies.js';
 export { diagnose, diagnosedKinds, findLastChange, type Target } from './diagnose.js';
-export { readyCount, serviceOf } from './endpoints.js';
+export { countReadyEndpoints, serviceOf } from './endpoints.js';
 export { gatherEvidence, type RecordedEvidence } from './evidence.js';
-export { prependSymptom, createFinding, get, isProblem, probablyBecause, refOf, worst } from './findings.js';
+export { prependSymptom, createFinding, get, isProblem, appendProbableCause, refOf, worst } from './findings.js';
 export { checkListening } from './listening.js';
 export { diagnoseNotReady } from './node.js';
 export {
@@ -29,7 +29,7 @@ export {
 } from './observed-traffic.js';
 export { diagnoseDenial } from './policies.js';
 export { hasOldValue } from './program-failure.js';
-export { backendsOf, hasOtherController, portOf } from './routes.js';
+export { backendsOf, hasOtherController, findBackendPort } from './routes.js';
 export { withStrandedClients } from './stranded-clients.js';
-export { formatAction, pluralize, formatFieldChanges, kubectlArgsOf, nameOf, remedyOf } from './words.js';
+export { formatAction, pluralize, formatFieldChanges, kubectlArgsOf, nameOf, suggestRemedy } from './words.js';
 export { controllerOf, isKind, selects, sourceOf } from './workload-state.js';

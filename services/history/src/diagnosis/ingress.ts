@@ -3,7 +3,7 @@ import { blame } from './blame.js';
 import type { Evidence, Finding, Ref } from './contract.js';
 import { prependSymptom, createFinding, get, refOf } from './findings.js';
 import { diagnoseMissing } from './missing.js';
-import { backendsOf, hasOtherController, hasPort, portOf } from './routes.js';
+import { backendsOf, hasOtherController, hasPort, findBackendPort } from './routes.js';
 import { diagnoseService } from './service.js';
 
 /** A controller has this long to publish the address of an Ingress that has moved to its class. */
@@ -69,7 +69,7 @@ async function diagnoseBackend(
   const service = await get(evidence, 'Service', ref);
   if (service === undefined)
     return [{ ...(await diagnoseMissing(evidence, ref, ingress)), symptom: 'noRoute' }];
-  if (hasPort(service, backend)) return diagnoseService(evidence, service, portOf(service, backend));
+  if (hasPort(service, backend)) return diagnoseService(evidence, service, findBackendPort(service, backend));
   const backendPort = backend.port?.name || backend.port?.number;
   const changes = await blame(
     evidence,

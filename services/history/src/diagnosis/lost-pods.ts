@@ -15,11 +15,11 @@ export async function diagnoseLostPod(
   removal: ObjectChange | undefined,
 ): Promise<Finding | undefined> {
   const { namespace } = refOf(service);
-  const remaining = (await evidence.list('Pod', namespace))
+  const remainingPods = (await evidence.list('Pod', namespace))
     .filter((pod) => selects(service, pod))
     .map((pod) => ({ pod, lostAtMs: timeOf(conditionOf(pod, 'Ready')?.lastTransitionTime) || 0 }))
     .sort((a, b) => b.lostAtMs - a.lostAtMs);
-  for (const { pod, lostAtMs } of remaining) {
+  for (const { pod, lostAtMs } of remainingPods) {
     const podFinding = await diagnosePod(evidence, pod);
     if (podFinding.isFault && (removal === undefined || removal.kind === 'Pod')) return podFinding;
     if (pod.metadata.deletionTimestamp || lostAtMs < (removal?.timeMs ?? 0)) continue;

@@ -17,12 +17,12 @@ export function referenceTo(source: Ref, ...names: readonly string[]): Suspect {
  * edited to use a wrong name.
  */
 export async function diagnoseMissing(evidence: Evidence, missingRef: Ref, source?: Ref): Promise<Finding> {
-  const references = source === undefined ? [] : [referenceTo(source, missingRef.name)];
+  const referenceSuspects = source === undefined ? [] : [referenceTo(source, missingRef.name)];
   return createFinding(
     'broken',
     missingRef,
     'does not exist',
-    await blame(evidence, deletionOf(missingRef), ...references),
+    await blame(evidence, deletionOf(missingRef), ...referenceSuspects),
   );
 }
 
@@ -46,13 +46,13 @@ export async function diagnoseConfigError(
   if (word === undefined) return undefined;
   const scope = { kind: /^s/i.test(word) ? 'Secret' : 'ConfigMap', namespace: source.namespace };
   if (key === undefined) return diagnoseMissing(evidence, { ...scope, name: name ?? '' }, source);
-  const removal: Suspect = {
+  const keyRemoval: Suspect = {
     ...scope,
     name,
     matchesField: (change) => change.old === undefined || change.new === undefined,
     matchesEdit: becameTrue((object) => !(isObject(object?.data) && key in object.data)),
   };
-  const changes = await blame(evidence, removal, referenceTo(source, key, name ?? key));
+  const changes = await blame(evidence, keyRemoval, referenceTo(source, key, name ?? key));
   return name === undefined
     ? createFinding('broken', source, `mounts the key ${key}, which its ${scope.kind} lacks`, changes)
     : createFinding('broken', { ...scope, name }, `has no key ${key}`, changes);

@@ -9,7 +9,7 @@ import { timeOf } from './findings.js';
  */
 export const startupGraceMs = 30_000;
 /** The kubelet needs a moment after the grace period to remove a pod. */
-const removalMs = 5_000;
+const removalGraceMs = 5_000;
 
 export function isRecentlyCreated({ metadata }: KubeObject, nowMs: number): boolean {
   return nowMs - timeOf(metadata.creationTimestamp) <= startupGraceMs;
@@ -17,5 +17,5 @@ export function isRecentlyCreated({ metadata }: KubeObject, nowMs: number): bool
 
 /** `deletionTimestamp` is the end of the grace period. */
 export function isTerminatingOnTime({ metadata }: Pod, nowMs: number): boolean {
-  return nowMs <= timeOf(metadata.deletionTimestamp) + removalMs;
+  return nowMs <= timeOf(metadata.deletionTimestamp) + removalGraceMs;
 }

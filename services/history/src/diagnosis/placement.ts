@@ -13,7 +13,7 @@ const nodesMax = 10;
  * Maps patterns in the scheduler's Unschedulable message to the workload fields whose edits can cause that
  * message.
  */
-const reasons: readonly (readonly [RegExp, string])[] = [
+const fieldsByReason: readonly (readonly [RegExp, string])[] = [
   [/Insufficient|Too many pods/, 'resources\\.(requests|limits)|^spec\\.replicas'],
   [/node affinity/, 'nodeSelector|nodeAffinity'],
   [/taint/, 'tolerations'],
@@ -61,7 +61,7 @@ export async function diagnosePlacement(evidence: Evidence, pod: Pod, source: Re
   const [nodeFinding] = nodes.filter(isEligibleNode).flatMap((node) => diagnoseNotReady(node) ?? []);
   // The pod might fit on the node that has failed, so no change is blamed.
   if (nodeFinding !== undefined) return prependSymptom(ref, text, nodeFinding);
-  const fieldPattern = reasons.flatMap(([pattern, field]) => (pattern.test(text) ? [field] : [])).join('|');
+  const fieldPattern = fieldsByReason.flatMap(([pattern, field]) => (pattern.test(text) ? [field] : [])).join('|');
   const workloadChanges =
     fieldPattern === ''
       ? []

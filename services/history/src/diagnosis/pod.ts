@@ -14,10 +14,10 @@ const podsMax = 5;
 
 /** Returns the worst finding about the newest pods that are not ready. */
 export async function diagnosePods(evidence: Evidence, pods: readonly Pod[]): Promise<Finding | undefined> {
-  const rank = ({ metadata }: Pod) => (metadata.deletionTimestamp ? '' : `${metadata.creationTimestamp}`);
+  const sortKey = ({ metadata }: Pod) => (metadata.deletionTimestamp ? '' : `${metadata.creationTimestamp}`);
   const unready = pods
     .filter((pod) => !isReady(pod) && pod.status?.phase !== 'Succeeded')
-    .sort((a, b) => Number(rank(a) < rank(b)) - Number(rank(a) > rank(b)));
+    .sort((a, b) => Number(sortKey(a) < sortKey(b)) - Number(sortKey(a) > sortKey(b)));
   const examinePod = async (pod: Pod) => {
     const podFinding = await diagnosePod(evidence, pod);
     return podFinding.state === 'waiting' && isTerminatingOnTime(pod, evidence.nowMs)

@@ -46,7 +46,7 @@ interface PortCase extends ServiceCase {
   readonly port: ServicePort;
   readonly pod: Pod;
   /** Since when connections fail for other reasons than NetworkPolicies. */
-  readonly refusedMs: number | undefined;
+  readonly refusedSinceMs: number | undefined;
 }
 
 const readySinceMs = (pod: Pod) => timeOf(conditionOf(pod, 'Ready')?.lastTransitionTime);
@@ -106,14 +106,14 @@ export async function diagnoseTargetPort(
   const traffic = trafficOfPort(serviceCase.traffic, port);
   const { failures, succeededMs = 0 } = traffic;
   const isRefused = failures !== undefined && failures.count > failures.denied;
-  const portCase = { ...serviceCase, traffic, port, pod, refusedMs: isRefused ? failures.fromMs : undefined };
+  const portCase = { ...serviceCase, traffic, port, pod, refusedSinceMs: isRefused ? failures.fromMs : undefined };
   const mismatchText = `${targetText(port)}, but ${declarationText(portCase)}`;
   if (pods.every((candidate) => targetPortOf(port, candidate) === undefined))
     return createFinding(
       'broken',
       refOf(service),
       mismatchText,
-      await blamePort({ ...portCase, traffic: {}, refusedMs: undefined }, true),
+      await blamePort({ ...portCase, traffic: {}, refusedSinceMs: undefined }, true),
     );
   const socketFinding = await diagnoseSockets(portCase);
   if (socketFinding !== undefined) return socketFinding;
@@ -153,7 +153,7 @@ function declarationText({ port: { targetPort }, pod }: PortCase): string {
 
 /** Looks for ready pods that have no socket for the port. */
 async function diagnoseSockets(portCase: PortCase): Promise<Finding | undefined> {
-  const { evidence, service, pods, port, traffic, refusedMs } = portCase;
+  const { evidence, service, pods, port, traffic, refusedSinceMs } = portCase;
   const listenStates = await Promise.all(
     pods.map(async (pod) => ({
       pod,
@@ -168,14 +168,14 @@ async function diagnoseSockets(portCase: PortCase): Promise<Finding | undefined>
   const isNewlyReady = state !== 'wrongAddress' && evidence.nowMs - readySinceMs(pod) < listenGraceMs;
   // Many Services list ports that are never used, and a headless one may exist only for its DNS records.
   const mayBeUnused = service.spec?.clusterIP === 'None' || (service.spec?.ports?.length ?? 0) > 1;
-  if (refusedMs === undefined && (isNewlyReady || mayBeUnused)) return undefined;
+  if (refusedSinceMs === undefined && (isNewlyReady || mayBeUnused)) return undefined;
   const suspects = await blame(
     evidence,
     ...(state === 'wrongAddress'
       ? []
       : [
           {
-            ...portEdit(portCase, isPartial ? 0 : (traffic.succeededMs ?? 0) - rolloutMs),
+            ...portEditSuspect(portCase, isPartial ? 0 : (traffic.succeededMs ?? 0) - rolloutMs),
             isInferred: isDeclared(port, pod) || state === 'none',
           },
         ]),
@@ -192,13 +192,13 @@ async function diagnoseSockets(portCase: PortCase): Promise<Finding | undefined>
     ({ type, isCircumstantial }) => type === 'updated' && !isCircumstantial,
   );
   const configChanges =
-    refusedMs === undefined || isExplained ? [] : await blameConfigEdit(evidence, pod, actualValues);
+    refusedSinceMs === undefined || isExplained ? [] : await blameConfigEdit(evidence, pod, actualValues);
   const changes = configChanges.length > 0 ? configChanges : objectChanges;
   // The pod may redirect the port, or reopen its socket for each client.
   const sinceMs = Math.max(readySinceMs(pod), changes[0]?.timeMs ?? 0);
   if (
     !isPartial &&
-    refusedMs === undefined &&
+    refusedSinceMs === undefined &&
     acceptsConnections(traffic, { nowMs: evidence.nowMs, sinceMs })
   )
     return undefined;
@@ -235,7 +235,7 @@ async function blameConfigEdit(
 
 /** Explains failed connections when the pods' listening sockets show no cause. */
 async function diagnoseFailures(portCase: PortCase, isUndeclared: boolean): Promise<Finding> {
-  const { evidence, service, pods, port, traffic, refusedMs = 0 } = portCase;
+  const { evidence, service, pods, port, traffic, refusedSinceMs = 0 } = portCase;
   const ref = refOf(service);
   const lastFailedAtMs = traffic.failures?.toMs ?? 0;
   const changes = await blamePort(portCase, isUndeclared);
@@ -247,7 +247,7 @@ async function diagnoseFailures(portCase: PortCase, isUndeclared: boolean): Prom
     (await evidence.failedConnections()).find(
       (connection) =>
         connection.service === keyOf(service) &&
-        connection.timeMs >= refusedMs &&
+        connection.timeMs >= refusedSinceMs &&
         connection.backend?.result !== 'denied',
     ) ?? {};
   const pod = pods.find(({ metadata }) => metadata.name === backend?.name);
@@ -269,7 +269,7 @@ async function diagnoseFailures(portCase: PortCase, isUndeclared: boolean): Prom
   };
 }
 
-function portEdit({ service, port }: PortCase, sinceMs: number): Suspect {
+function portEditSuspect({ service, port }: PortCase, sinceMs: number): Suspect {
   return {
     ...refOf(service),
     fields: /(targetPort|protocol)$|^spec.selector/,
@@ -296,14 +296,14 @@ async function workloadEdit({ evidence, pod }: PortCase): Promise<Suspect> {
 
 /** Returns the latest change that can explain the port's failure, if there is one. */
 async function blamePort(portCase: PortCase, isUndeclared: boolean): Promise<ObjectChange[]> {
-  const { evidence, service, pod, pods, refusedMs } = portCase;
+  const { evidence, service, pod, pods, refusedSinceMs } = portCase;
   const { succeededMs = 0 } = portCase.traffic;
-  const workedMs = Math.min(succeededMs, refusedMs ?? succeededMs);
-  const serviceSuspect = portEdit(portCase, workedMs - sameMomentMs);
+  const workedMs = Math.min(succeededMs, refusedSinceMs ?? succeededMs);
+  const serviceSuspect = portEditSuspect(portCase, workedMs - sameMomentMs);
   const workloadSuspect = { ...(await workloadEdit(portCase)), sinceMs: workedMs - rolloutMs };
   const suspects: Suspect[] = [];
   if (isUndeclared) {
-    if (refusedMs !== undefined) suspects.push(delayedEditSuspect(service, pod, workedMs - rolloutMs));
+    if (refusedSinceMs !== undefined) suspects.push(delayedEditSuspect(service, pod, workedMs - rolloutMs));
     suspects.push(serviceSuspect, { ...workloadSuspect, fields: /\.ports\[/, isInferred: false });
   } else {
     suspects.push({ ...serviceSuspect, isInferred: true, ...(succeededMs > 0 && { creation: 'never' }) });

@@ -2,7 +2,7 @@ import type { Container, ContainerStatus, Pod } from '@kubelab/api';
 import { blame, markCircumstantial, mentionsChange } from './blame.js';
 import type { Evidence, FieldChange, Finding, ObjectChange, Ref } from './contract.js';
 import { diagnoseDependencies } from './dependencies.js';
-import { createFinding, probablyBecause, refOf, timeOf } from './findings.js';
+import { createFinding, appendProbableCause, refOf, timeOf } from './findings.js';
 import { kubectlArgsOf, nameOf } from './words.js';
 import { sourceOf } from './workload-state.js';
 
@@ -39,7 +39,7 @@ export async function explainProgramFailure(
     (await diagnoseServiceLink(context, run.output)) ??
     (await diagnoseDependencies(context, run)) ??
     (await diagnoseStaleConfig(context, weighed.changes));
-  return cause === undefined ? weighed : probablyBecause(weighed, cause);
+  return cause === undefined ? weighed : appendProbableCause(weighed, cause);
 }
 
 /**

@@ -10,10 +10,10 @@ export async function stillExceedsQuota(
   evidence: Evidence,
   { namespace, message }: { readonly namespace: string; readonly message: string },
 ): Promise<boolean> {
-  const [, name, requested = ''] = /exceeded quota: ([^,]+), requested: (\S+), used/.exec(message) ?? [];
+  const [, name, requestedAmounts = ''] = /exceeded quota: ([^,]+), requested: (\S+), used/.exec(message) ?? [];
   if (name === undefined) return false;
   const { hard = {}, used = {} } = (await get(evidence, 'ResourceQuota', { namespace, name }))?.status ?? {};
-  return requested.split(',').some((pair) => {
+  return requestedAmounts.split(',').some((pair) => {
     const [resource = '', amount = ''] = pair.split('=');
     const limit = hard[resource];
     if (limit === undefined || parseQuantity(amount) === undefined) return false;

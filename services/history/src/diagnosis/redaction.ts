@@ -11,7 +11,7 @@ type RawEvidence = Omit<Evidence, 'redactOutput'>;
  * Redacts the messages of Pods and Events, so that findings can quote them. With `secretClient`, only the
  * values of a pod's Secrets are masked. Without it, all output of a pod that uses Secrets is hidden.
  */
-export function redactEvidence(raw: RawEvidence, secretClient: Client | undefined): Evidence {
+export function redactEvidence(rawEvidence: RawEvidence, secretClient: Client | undefined): Evidence {
   const secrets = new Map<string, Promise<KnownSecret | undefined>>();
   const listCache = new Map<string, Promise<readonly unknown[]>>();
 
@@ -21,7 +21,7 @@ export function redactEvidence(raw: RawEvidence, secretClient: Client | undefine
     const secretValues: string[] = [];
     for (const name of secretNames(pod)) {
       const key = `${namespace}/${name}`;
-      if (!secrets.has(key)) secrets.set(key, readSecret(raw, secretClient, { namespace, name }));
+      if (!secrets.has(key)) secrets.set(key, readSecret(rawEvidence, secretClient, { namespace, name }));
       const secret = await secrets.get(key);
       // If the Secret changed after the pod was created, the pod may print the previous value, which is
       // unknown and cannot be masked.
@@ -31,24 +31,24 @@ export function redactEvidence(raw: RawEvidence, secretClient: Client | undefine
     return { pod, secretValues };
   };
   const redactPods = async (namespace: string | undefined): Promise<Pod[]> => {
-    const pods = await raw.list('Pod', namespace);
+    const pods = await rawEvidence.list('Pod', namespace);
     const hasMessage = ({ status = {} }: Pod) => JSON.stringify(status).includes('"message"');
     return Promise.all(
       pods.map(async (pod) => (hasMessage(pod) ? redactMessages(pod, await sourceOf(pod)) : pod)),
     );
   };
   const redactEvents = async (namespace: string | undefined): Promise<Event[]> => {
-    const events = await raw.list('Event', namespace);
-    const pods = new Map((await raw.list('Pod', namespace)).map((pod) => [pod.metadata.uid, pod]));
+    const events = await rawEvidence.list('Event', namespace);
+    const pods = new Map((await rawEvidence.list('Pod', namespace)).map((pod) => [pod.metadata.uid, pod]));
     return Promise.all(
       events.map(async (event) => redactMessages(event, await sourceOf(pods.get(event.involvedObject.uid)))),
     );
   };
 
   return {
-    ...raw,
+    ...rawEvidence,
     list: <Kind extends keyof ObjectsByKind>(kind: Kind, namespace?: string) => {
-      if (kind !== 'Pod' && kind !== 'Event') return raw.list(kind, namespace);
+      if (kind !== 'Pod' && kind !== 'Event') return rawEvidence.list(kind, namespace);
       const key = `${kind} ${namespace ?? ''}`;
       if (!listCache.has(key)) listCache.set(key, kind === 'Pod' ? redactPods(namespace) : redactEvents(namespace));
       return listCache.get(key) as Promise<readonly ObjectsByKind[Kind][]>;

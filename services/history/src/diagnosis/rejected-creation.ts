@@ -29,7 +29,7 @@ export async function diagnoseRejectedPods(
       : pods.some(({ metadata }) => timeOf(metadata.creationTimestamp) >= timeOf(warning?.lastTimestamp)) &&
         !(await stillExceedsQuota(evidence, { namespace: refOf(owner).namespace, message }));
     if (isOutdated) continue;
-    const diagnosis = await rejectionFinding(evidence, owner, { objectLabel: 'pods', message });
+    const diagnosis = await diagnoseRejection(evidence, owner, { objectLabel: 'pods', message });
     // A Job that has some active pods still makes progress, so it does not count as broken.
     const isSlowed = owner.kind === 'Job' && activePods.length > 0 && diagnosis.state === 'broken';
     return isSlowed ? { ...diagnosis, state: 'doubtful' } : diagnosis;
@@ -44,7 +44,7 @@ export async function diagnoseRejectedReplicaSet(
 ): Promise<Finding | undefined> {
   const { reason, message = '' } = conditionOf(workload, 'Progressing') ?? {};
   if (reason !== 'ReplicaSetCreateError') return undefined;
-  return rejectionFinding(evidence, workload, {
+  return diagnoseRejection(evidence, workload, {
     objectLabel: 'its ReplicaSet',
     message: message.replace(/^Failed to [^:]*: /, ''),
   });
@@ -60,10 +60,10 @@ export async function diagnoseRejectedClaim(
     (await warningOf(evidence, pod, /^FailedBinding$/, (event) =>
       `${event.message}`.includes(`"${claimName}"`),
     )) ?? {};
-  return message === undefined ? undefined : rejectionFinding(evidence, pod, { objectLabel: 'its PVC', message });
+  return message === undefined ? undefined : diagnoseRejection(evidence, pod, { objectLabel: 'its PVC', message });
 }
 
-async function rejectionFinding(
+async function diagnoseRejection(
   evidence: Evidence,
   owner: KubeObject,
   { objectLabel, message }: { readonly objectLabel: string; readonly message: string },

@@ -7,7 +7,7 @@ export function backendsOf({ spec: { defaultBackend, rules = [] } = {} }: Ingres
   return [...new Map(backends.map((backend) => [JSON.stringify(backend), backend])).values()];
 }
 
-export function portOf({ spec }: Service, { port = {} }: IngressServiceBackend): ServicePort | undefined {
+export function findBackendPort({ spec }: Service, { port = {} }: IngressServiceBackend): ServicePort | undefined {
   const nameOrNumber = port.name || port.number;
   const matchingPorts = (spec?.ports ?? []).filter(
     (candidate) => candidate.name === nameOrNumber || candidate.port === nameOrNumber,
@@ -16,7 +16,7 @@ export function portOf({ spec }: Service, { port = {} }: IngressServiceBackend):
 }
 
 export function hasPort(service: Service, backend: IngressServiceBackend): boolean {
-  return service.spec?.type === 'ExternalName' || portOf(service, backend) !== undefined;
+  return service.spec?.type === 'ExternalName' || findBackendPort(service, backend) !== undefined;
 }
 
 /**

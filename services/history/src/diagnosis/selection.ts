@@ -79,15 +79,15 @@ async function diagnoseSelector(
   if (removal?.fields.every(({ field }) => field.endsWith('deletionTimestamp')))
     return [createFinding('off', ref, text, [removal])];
   const services = await evidence.list('Service', ref.namespace);
-  const pairs = Object.entries(selector);
+  const selectorEntries = Object.entries(selector);
   const similar =
     previousTarget ??
     candidates.find(({ metadata }) => metadata.name === ref.name) ??
-    candidates.find((candidate) => pairs.some(([key, value]) => labelsOf(candidate)[key] === value));
+    candidates.find((candidate) => selectorEntries.some(([key, value]) => labelsOf(candidate)[key] === value));
   const unexposed = candidates.filter(
     (candidate) =>
       !controllerOf(candidate) &&
-      pairs.every(([key]) => key in labelsOf(candidate)) &&
+      selectorEntries.every(([key]) => key in labelsOf(candidate)) &&
       !services.some((otherService) => selects(otherService, candidate)),
   );
   const likelyTarget = similar ?? (unexposed.length === 1 ? unexposed[0] : undefined);

@@ -4,7 +4,7 @@ import { isFinished } from '@kubelab/network-policy';
 import { diagnoseExternalName } from './alias.js';
 import { blame, type Suspect } from './blame.js';
 import type { Evidence, Finding, ObjectChange, Traffic } from './contract.js';
-import { readyCount, serviceOf } from './endpoints.js';
+import { countReadyEndpoints, serviceOf } from './endpoints.js';
 import { prependSymptom, createFinding, refOf } from './findings.js';
 import {
   acceptsConnections,
@@ -16,7 +16,7 @@ import {
 } from './observed-traffic.js';
 import { diagnosePolicies } from './policies.js';
 import { diagnoseClosedPort, diagnoseTargetPort, type ServiceCase } from './ports.js';
-import { backendsOf, hasPort, portOf } from './routes.js';
+import { backendsOf, hasPort, findBackendPort } from './routes.js';
 import { diagnoseSelection } from './selection.js';
 import { pluralize } from './words.js';
 import { controllerOf, isKind, isReady, selects } from './workload-state.js';
@@ -36,7 +36,7 @@ export async function diagnoseService(
   const ref = refOf(service);
   const { type, selector = {}, ports = [] } = service.spec ?? {};
   if (type === 'ExternalName') return [await diagnoseExternalName(evidence, service)];
-  const readyEndpointCount = readyCount(keyOf(service), await evidence.list('EndpointSlice', ref.namespace));
+  const readyEndpointCount = countReadyEndpoints(keyOf(service), await evidence.list('EndpointSlice', ref.namespace));
   const withoutPod = (cause: Finding): Finding => ({
     ...prependSymptom(ref, 'has no ready pod', cause),
     symptom: 'noPod',
@@ -49,18 +49,18 @@ export async function diagnoseService(
   const pods = (await evidence.list('Pod', ref.namespace)).filter(
     (pod) => selects(service, pod) && !isFinished(pod),
   );
-  const traffic = await relevantTraffic(evidence, fullService, usedPort);
+  const traffic = await getRelevantTraffic(evidence, fullService, usedPort);
   const serviceCase = { evidence, service, pods: pods.filter(isReady), traffic: readyEndpointCount === 0 ? {} : traffic };
   const portFindings = await Promise.all(ports.map((port) => diagnoseTargetPort(serviceCase, port)));
-  const policy = await diagnosePolicies(evidence, service, pods, traffic);
+  const policyFinding = await diagnosePolicies(evidence, service, pods, traffic);
   if (readyEndpointCount === 0) {
     const wrongPort = portFindings.find((portFinding) => portFinding?.state === 'broken');
     const causes = wrongPort ? [wrongPort] : await diagnoseSelection(evidence, service);
-    return [...causes.map(withoutPod), ...(policy ? [await withConnectionSymptom(serviceCase, policy)] : [])];
+    return [...causes.map(withoutPod), ...(policyFinding ? [await withConnectionSymptom(serviceCase, policyFinding)] : [])];
   }
   const findings: Finding[] = [];
   const closedPortFinding = usedPort ? undefined : await diagnoseClosedPort(evidence, service, traffic);
-  for (const cause of [policy, closedPortFinding]) {
+  for (const cause of [policyFinding, closedPortFinding]) {
     if (cause !== undefined) findings.push(await withConnectionSymptom(serviceCase, cause));
   }
   const localPolicyFinding = await diagnoseTrafficPolicy(serviceCase);
@@ -117,7 +117,7 @@ async function blameEndpointPort({ evidence, service, traffic }: ServiceCase): P
  * its failures are ignored if an Ingress routes to a port that does not exist, or to a port other than
  * `usedPort`.
  */
-async function relevantTraffic(
+async function getRelevantTraffic(
   evidence: Evidence,
   service: Service,
   usedPort: ServicePort | undefined,
@@ -131,7 +131,7 @@ async function relevantTraffic(
     .filter(({ name }) => name === service.metadata.name)
     .some(
       (backend) =>
-        !hasPort(service, backend) || (usedPort && portOf(service, backend)?.name !== usedPort.name),
+        !hasPort(service, backend) || (usedPort && findBackendPort(service, backend)?.name !== usedPort.name),
     );
   return isAmbiguous ? { succeededMs: traffic.succeededMs } : traffic;
 }
@@ -145,9 +145,9 @@ async function withConnectionSymptom(
   cause: Finding,
 ): Promise<Finding> {
   const sinceMs = Math.max(cause.changes.at(-1)?.timeMs ?? 0, traffic.failures?.fromMs ?? 0);
-  const responding = await Promise.all(pods.map((pod) => respondsToClients(evidence, pod, sinceMs)));
+  const isRespondingByPod = await Promise.all(pods.map((pod) => respondsToClients(evidence, pod, sinceMs)));
   const isServing =
-    responding.includes(true) || acceptsConnections(traffic, { nowMs: evidence.nowMs, sinceMs });
+    isRespondingByPod.includes(true) || acceptsConnections(traffic, { nowMs: evidence.nowMs, sinceMs });
   return prependSymptom(refOf(service), symptomText(cause, isServing || cause.isPartial === true), cause);
 }
 

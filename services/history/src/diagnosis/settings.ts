@@ -11,7 +11,7 @@ export function configEditSuspects(pod: Pod, container: Container): (Suspect & R
     volumeMounts.some((mount) => mount.name === name),
   );
   // Each pair is [ConfigMap name, Secret name]. Either name may be undefined.
-  const pairs = [
+  const namePairs = [
     ...env.map(({ valueFrom }) => [valueFrom?.configMapKeyRef?.name, valueFrom?.secretKeyRef?.name]),
     ...envFrom.map(({ configMapRef, secretRef }) => [configMapRef?.name, secretRef?.name]),
     ...volumes.map(({ configMap, secret }) => [configMap?.name, secret?.secretName]),
@@ -20,7 +20,7 @@ export function configEditSuspects(pod: Pod, container: Container): (Suspect & R
       .map(({ configMap, secret }) => [configMap?.name, secret?.name]),
   ];
   return ['ConfigMap', 'Secret'].flatMap((kind, kindIndex) =>
-    [...new Set(pairs.flatMap((pair) => pair[kindIndex] ?? []))].map((name): Suspect & Ref => ({
+    [...new Set(namePairs.flatMap((pair) => pair[kindIndex] ?? []))].map((name): Suspect & Ref => ({
       kind,
       namespace: pod.metadata.namespace ?? '',
       name,

@@ -2,7 +2,7 @@ import type { Pod } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import type { Evidence, Finding } from './contract.js';
 import type { Target } from './diagnose.js';
-import { readyCount } from './endpoints.js';
+import { countReadyEndpoints } from './endpoints.js';
 import { prependSymptom, get, markExpected, refOf, timeOf } from './findings.js';
 import { staleMs } from './observed-traffic.js';
 import { selects } from './workload-state.js';
@@ -24,7 +24,7 @@ export async function withStrandedClients(
     ...pods.map(({ metadata }) => timeOf(metadata.creationTimestamp)),
   );
   for (const service of await evidence.list('Service', target.namespace)) {
-    if (!selects(service, object) || readyCount(keyOf(service), slices) > 0) continue;
+    if (!selects(service, object) || countReadyEndpoints(keyOf(service), slices) > 0) continue;
     const { succeededMs = 0, failedMs = 0 } = await evidence.traffic(keyOf(service));
     if (Math.max(succeededMs, failedMs) > sinceMs - staleMs) {
       return prependSymptom(refOf(service), 'was in use, and has no ready pod', markExpected(diagnosis, false));

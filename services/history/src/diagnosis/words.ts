@@ -39,7 +39,7 @@ export function formatFieldChanges({ kind, type, fields }: ObjectChange): string
  * Returns the suggested fix for a finding, including the command to run. Undoing a change is not suggested if
  * the evidence against the change is only circumstantial.
  */
-export function remedyOf({ changes, remedy, fix }: Finding): string | undefined {
+export function suggestRemedy({ changes, remedy, fix }: Finding): string | undefined {
   const lastChange = changes.findLast(({ isCircumstantial }) => !isCircumstantial);
   return [fix ?? (lastChange && formatUndoAdvice(lastChange)), remedy].filter(Boolean).join(' ') || undefined;
 }

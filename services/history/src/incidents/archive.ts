@@ -80,7 +80,7 @@ export class IncidentArchive implements Part {
   }
 
   /** Returns the ID of the stored incident into which `id` was finally merged, or `id` itself. */
-  resolve(id: number): number {
+  resolveMergedId(id: number): number {
     const visited = new Set([id]);
     for (const currentId of visited) {
       const nextId = this.#entries.get(currentId)?.mergedInto;
@@ -161,7 +161,7 @@ export class IncidentArchive implements Part {
     let { bytes } = this.status();
     const entriesByAge = [...this.#entries.values()].sort((a, b) => a.summary.lastMs - b.summary.lastMs);
     const openCount = entriesByAge.filter(({ summary }) => isOpen(summary)).length;
-    const previousMs = this.#evictedUntilMs;
+    const previousEvictedUntilMs = this.#evictedUntilMs;
     for (const entry of entriesByAge) {
       const isOverLimit = bytes > this.#limits.bytesMax || this.#entries.size > incidentsMax;
       if (!isOverLimit && entry.summary.lastMs >= cutoffMs) break;
@@ -172,7 +172,7 @@ export class IncidentArchive implements Part {
         this.#evictedUntilMs = Math.max(this.#evictedUntilMs, entry.summary.lastMs);
       await this.#remove(entry.summary.id);
     }
-    if (this.#evictedUntilMs === previousMs) return;
+    if (this.#evictedUntilMs === previousEvictedUntilMs) return;
     // The marker file is written last, so that a full disk cannot prevent the removals.
     const block = encodeBlock({ fromMs: 0, toMs: this.#evictedUntilMs }, Buffer.alloc(0));
     await this.#world.disk.writeFileAtomic(`${this.#directory}/${evictedFile}`, Buffer.concat(block));

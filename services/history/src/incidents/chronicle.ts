@@ -64,7 +64,7 @@ export class IncidentUpdater {
   #timer: Timer | undefined;
   #isClosed = false;
   /** The update that has not started yet. All callers share it. */
-  #queued: Promise<void> | undefined;
+  #queuedUpdate: Promise<void> | undefined;
   readonly #serialize = createSerialQueue();
 
   constructor(dependencies: Dependencies) {
@@ -126,13 +126,13 @@ export class IncidentUpdater {
     const { world, steps, surroundings } = this.#dependencies;
     const { retainedEvidence, evidenceFromMs } = this.#tracker.startingPoint({
       changedSinceMs: Math.min(period.sinceMs, this.#changedSinceMs),
-      quietMs: this.#quietBefore(period.sinceMs),
+      quietAtMs: this.#findQuietTimeBefore(period.sinceMs),
     });
     const records = retainedEvidence.records.concat(await this.#store.read(evidenceFromMs, { cache: false }));
     const evidence = { ...(await surroundings(period)), records, nowMs: world.clock.nowMs() };
     const oldestMs = steps.status().oldestMs ?? period.untilMs;
-    const requested = { fromMs: period.sinceMs, toMs: period.untilMs };
-    return { ...availabilityIn(evidence, requested, oldestMs), services: evidence.services };
+    const requestedSpan = { fromMs: period.sinceMs, toMs: period.untilMs };
+    return { ...availabilityIn(evidence, requestedSpan, oldestMs), services: evidence.services };
   }
 
   async close(): Promise<void> {
@@ -165,11 +165,11 @@ export class IncidentUpdater {
   }
 
   #enqueueUpdate(): Promise<void> {
-    this.#queued ??= this.#serialize(() => {
-      this.#queued = undefined;
+    this.#queuedUpdate ??= this.#serialize(() => {
+      this.#queuedUpdate = undefined;
       return this.#update();
     });
-    return this.#queued;
+    return this.#queuedUpdate;
   }
 
   async #update(): Promise<void> {
@@ -187,7 +187,7 @@ export class IncidentUpdater {
     this.#changedSinceMs = forever;
     const oldestMs = steps.status().oldestMs ?? 0;
     this.#tracker.expire(oldestMs);
-    const update = await this.#tracker.update({ changedSinceMs, quietMs: this.#quietBefore(changedSinceMs), nowMs });
+    const update = await this.#tracker.update({ changedSinceMs, quietAtMs: this.#findQuietTimeBefore(changedSinceMs), nowMs });
     for (const { incident } of update.incidents) {
       // Throwing would make the history unreadable for as long as these steps are stored.
       const broken = violatedInvariants(incident);
@@ -213,12 +213,12 @@ export class IncidentUpdater {
     const { folder, steps, archive } = this.#dependencies;
     // A sync succeeds even on a full disk, and would wrongly clear the disk problem. Skip it if there is
     // nothing to write.
-    if (folder.problem !== undefined && !archive.hasUnsaved()) return;
+    if (folder.writeError !== undefined && !archive.hasUnsaved()) return;
     await folder.tryWrite(() => steps.tidy().then(() => archive.save()));
   }
 
   /** Returns a time at which no incident was in progress, before all incidents that a change may affect. */
-  #quietBefore(changedMs: number): number {
+  #findQuietTimeBefore(changedMs: number): number {
     let fromMs = changedMs - settlingMaxMs;
     for (const { summary } of this.#dependencies.archive.entries().reverse()) {
       if (isOpen(summary) || summary.lastMs >= fromMs) fromMs = Math.min(fromMs, summary.startMs);

@@ -13,7 +13,7 @@ import { canOpenIncident } from './model/events.js';
 import type { Evidence } from './model/evidence.js';
 import { clipSpans, forever, intervalOf, mergeSpans, overlap, type Span } from './model/spans.js';
 import { longestTimeoutMs, settlingMaxMs } from './model/tolerances.js';
-import { type Report, reportOf } from './report/incident.js';
+import { type Report, buildReport } from './report/incident.js';
 
 const identityKeysMax = 20;
 const timelineIntervalsMax = 500;
@@ -60,7 +60,7 @@ export function analyze(evidence: Evidence, addOlderMeasurements: (rawMeasuremen
     const isPartial = graph.startMs < (evidence.recordingSinceMs ?? 0) || undefined;
     return {
       assessment,
-      incident: { ...reportOf(assessment, model), origin: originOf(graph, model), isPartial },
+      incident: { ...buildReport(assessment, model), origin: originOf(graph, model), isPartial },
       marks: identityKeysOf(graph, evidence),
       finalMs: finalMsOf(assessment),
     };

@@ -42,7 +42,7 @@ export async function takeOverRun({ world, folder, telemetry, compose }: Recorde
   let writing: Promise<unknown> | undefined;
   const writeHeartbeat = () => {
     // An overwrite succeeds even on a full disk, and would wrongly clear the disk problem, so skip it.
-    if (folder.problem !== undefined) return;
+    if (folder.writeError !== undefined) return;
     writing ??= folder
       .tryWrite(async () => heartbeatFile?.write(0, [Buffer.from(formatNow())]))
       .finally(() => {

@@ -25,7 +25,7 @@ export async function recordReconfigurations(
     : [...componentNames];
   const failedComponents = openSubjects.flatMap((subject) => /^component\/(.+)$/.exec(subject)?.[1] ?? []);
   for (const name of new Set([...previousNames, ...failedComponents]))
-    if (!componentNames.has(name)) await recordStep(name, removal(name));
+    if (!componentNames.has(name)) await recordStep(name, createRemovedStep(name));
   for (const name of componentNames)
     if (!previousNames.includes(name)) await recordStep(name, { ...createAddedStep(name), inferred: true });
   const serialize = createSerialQueue();
@@ -35,7 +35,7 @@ export async function recordReconfigurations(
     if (componentNames.has(name) === (change === 'added')) return;
     if (change === 'added') componentNames.add(name);
     else componentNames.delete(name);
-    await recordStep(name, change === 'added' ? createAddedStep(name) : removal(name));
+    await recordStep(name, change === 'added' ? createAddedStep(name) : createRemovedStep(name));
     await save();
   };
 }
@@ -44,7 +44,7 @@ function createAddedStep(name: string): Step {
   return { kind: 'component.added', subject: `component/${name}`, text: 'becomes part of the cluster' };
 }
 
-function removal(name: string): Step {
+function createRemovedStep(name: string): Step {
   const subject = `component/${name}` as const;
   const causes = [fallbackCause('command.given', subject, longestTimeoutMs)];
   return { kind: 'component.removed', subject, text: 'is no longer part of the cluster', causes };

@@ -95,7 +95,7 @@ export async function recordIncidents(
       incident: async (query): Promise<Incident> => {
         const { allIncidents, freshness } = await loadCurrentIncidents(query);
         const id = query.fields.id === 'last' ? resolveLastIncident(allIncidents)?.id : readNumber(query.fields, 'id');
-        const incident = id === undefined ? undefined : await archive.read(archive.resolve(id));
+        const incident = id === undefined ? undefined : await archive.read(archive.resolveMergedId(id));
         if (incident === undefined)
           throw new WireError('notFound', [notFoundMessage(id, allIncidents), ...freshnessWarnings(freshness)].join('. '));
         const period = { sinceMs: incident.startMs, untilMs: incident.lastMs + 60_000 };

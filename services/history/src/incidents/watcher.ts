@@ -58,18 +58,18 @@ export async function watchSources(
   const run = await takeOverRun(context);
   const downtime = new DowntimeDetector(context, run.lastRun, record);
   await downtime.recordOwnExit();
-  const reconfigured = await recordReconfigurations(context, record, openSubjects);
+  const recordReconfiguration = await recordReconfigurations(context, record, openSubjects);
   const isolation = new SelfIsolation(self, record);
   const watches = new Set<SourceWatch>();
   const watching = sources.runForEach(async (source) => {
     if (source.name === self) return;
     const watch = new SourceWatch(context, source, { record, isolation });
     watches.add(watch);
-    const additionRecorded = reconfigured(source.name, 'added');
+    const additionRecorded = recordReconfiguration(source.name, 'added');
     await waitForAbort(source.stopSignal);
     watch.stop();
     watches.delete(watch);
-    if (!context.stopping.aborted) await reconfigured(source.name, 'removed');
+    if (!context.stopping.aborted) await recordReconfiguration(source.name, 'removed');
     await additionRecorded;
   });
   const initialWatches = [...watches].filter(({ name }) => !isExitKnown(name));
@@ -90,7 +90,7 @@ export async function watchSources(
       const isAlreadyKnown = downtime.hasClusterKeptRunning && isExitKnown(name);
       if (!runBySource.has(name) && name !== self && !isAlreadyKnown) downtime.onJournalOpened(name, startedAtMs, earlierRun(name));
       if (runBySource.has(name) && runBySource.get(name) !== startedAtMs)
-        for (const watch of watches) if (watch.name === name) watch.restarted(startedAtMs);
+        for (const watch of watches) if (watch.name === name) watch.onRestarted(startedAtMs);
       runBySource.set(name, startedAtMs);
     },
     stop: async () => {
@@ -162,7 +162,7 @@ class SourceWatch {
    * Records the exit of the previous process if the component restarted so quickly that no connection was
    * refused.
    */
-  restarted(startedMs: number): void {
+  onRestarted(startedMs: number): void {
     // An etcd member without data reopens its port while it starts. That is not a second exit.
     const wasStarting = this.#hasExited && this.#lostAtMs > startedMs;
     if (!this.#isExitRecorded && !wasStarting)

@@ -1,7 +1,7 @@
 import { linePrefixBytes } from '@kubelab/history/container-logs';
 import { RE2JS } from 're2js';
 import { newline } from './lines.js';
-import type { Pace } from './pace.js';
+import type { TimeSlicer } from './pace.js';
 
 /** With more states than this the table is cleared. */
 const statesMax = 512;
@@ -49,13 +49,13 @@ export class Automaton {
   }
 
   /** Implements Matcher (matcher.ts). */
-  async search(body: Buffer, fromOffset: number, pace: Pace): Promise<number[]> {
+  async search(body: Buffer, fromOffset: number, slicer: TimeSlicer): Promise<number[]> {
     const scan: Scan = { body, matchStarts: [], lineStart: fromOffset, offset: fromOffset + linePrefixBytes, state: startState };
     for (;;) {
       scanWithTable(this.#table, scan);
       if (scan.offset >= body.length) return scan.matchStarts;
       this.#step(scan);
-      if (pace.shouldPause) await pace.pause();
+      if (slicer.shouldPause) await slicer.pause();
     }
   }
 
@@ -72,10 +72,10 @@ export class Automaton {
     let nextState = this.#states.size < statesMax - 1 ? transitionFrom(currentState) : null;
     if (nextState === null) {
       // This table or re2js's cache is full, so reset the cache.
-      const restored: State = dfa.resetCache(currentState);
+      const restoredState: State = dfa.resetCache(currentState);
       this.#reset();
-      scan.state = this.#idOf(restored);
-      nextState = transitionFrom(restored);
+      scan.state = this.#idOf(restoredState);
+      nextState = transitionFrom(restoredState);
       if (nextState === null) throw new Error('an empty cache has room for a state');
     }
     const entry = nextState.isMatch ? matchEntry : byte === newline ? noMatchEntry : this.#idOf(nextState);

@@ -9,8 +9,8 @@ import type { RecorderContext, Source } from '../recorder.js';
 import type { LogGap } from './search.js';
 import type { LogStore } from './store.js';
 
-const reconnectMs = 100;
-const retryMs = 5_000;
+const reconnectDelayMs = 100;
+const retryDelayMs = 5_000;
 
 /**
  * Streams container logs from a kubelet into the store, and reconnects after errors. Runs until the kubelet
@@ -22,12 +22,12 @@ export async function collectContainerLogs(context: RecorderContext, store: LogS
   while (!stopSignal.aborted) {
     const options = { deadlineMs: Number.POSITIVE_INFINITY, signal: stopSignal };
     const stream = kubelet.client.openStream(containerLogsMethod, { head: {}, payload: noBytes }, options);
-    let pauseMs = retryMs;
+    let pauseMs = retryDelayMs;
     try {
-      await receive(context, store, kubelet.name, stream);
+      await receiveLogs(context, store, kubelet.name, stream);
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
-      if (error.code === 'unavailable') pauseMs = reconnectMs;
+      if (error.code === 'unavailable') pauseMs = reconnectDelayMs;
     }
     await world.timers.sleep(pauseMs, stopSignal).catch(() => waitForAbort(stopSignal));
   }
@@ -37,7 +37,7 @@ export async function collectContainerLogs(context: RecorderContext, store: LogS
  * Stores the lines of one stream. Fails the stream if a disk write fails. The lines stay in the node's files,
  * so the next stream gets them again.
  */
-async function receive({ folder, gaps }: RecorderContext, store: LogStore, node: string, stream: WireStream) {
+async function receiveLogs({ folder, gaps }: RecorderContext, store: LogStore, node: string, stream: WireStream) {
   const respond = (head: HistoryMessage) => stream.send({ head, payload: noBytes });
   for await (const { head, payload } of stream) {
     // The head is not validated: the sender is an authenticated kubelet of a compatible version.

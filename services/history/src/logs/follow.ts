@@ -12,7 +12,7 @@ export interface FollowResult {
   readonly offsets: readonly LogOffset[];
 }
 
-interface PlacedBlock {
+interface BlockWithOffset {
   readonly offset: LogOffset;
   readonly block: Block<LinesHead>;
 }
@@ -29,7 +29,7 @@ export async function readLinesAfter(
 ): Promise<FollowResult> {
   const endOffsets = store.endOffsets();
   const readers = store.parts.map((part, index) => readBlocks(part, scanner, afterOffsets[index], endOffsets[index]));
-  const nextBlocks: (PlacedBlock | undefined)[] = [];
+  const nextBlocks: (BlockWithOffset | undefined)[] = [];
   for (const reader of readers) nextBlocks.push((await reader.next()).value);
   const lines: FollowResult['lines'][number][] = [];
   const offsets = () => endOffsets.map((endOffset, index) => nextBlocks[index]?.offset ?? endOffset);
@@ -57,7 +57,7 @@ async function* readBlocks(
   { selection }: Scanner,
   afterOffset: LogOffset | undefined,
   endOffset: LogOffset | undefined,
-): AsyncGenerator<PlacedBlock, undefined> {
+): AsyncGenerator<BlockWithOffset, undefined> {
   if (afterOffset === undefined || endOffset === undefined || (selection.sourceType ?? sourceType) !== sourceType) return;
   // Segment numbering starts over after a part has been emptied.
   const startOffset = afterOffset.segment > endOffset.segment ? { segment: 0, block: 0, line: 0 } : afterOffset;

@@ -1,16 +1,16 @@
-import { programSize } from '@kubelab/api';
+import { estimateProgramSize } from '@kubelab/api';
 import { linePrefixBytes } from '@kubelab/history/container-logs';
 import { WireError } from '@kubelab/wire';
 import { RE2JSSyntaxException } from 're2js';
 import { Automaton } from './automaton.js';
 import { newline } from './lines.js';
-import type { Pace } from './pace.js';
+import type { TimeSlicer } from './pace.js';
 
 /**
  * Searches a block of stored log lines from the line at offset `from`. Returns the byte offsets of the
  * matching lines, in order.
  */
-export type Matcher = (body: Buffer, from: number, pace: Pace) => number[] | Promise<number[]>;
+export type Matcher = (body: Buffer, from: number, slicer: TimeSlicer) => number[] | Promise<number[]>;
 
 /** Limit of a pattern's size. Compiling blocks the event loop, and takes about 7 µs for each instruction. */
 const programSizeMax = 5_000;
@@ -27,7 +27,7 @@ export const matchAllLines: Matcher = (body, from) => {
 export function compileMatcher(grep: string): Matcher {
   if (grep === '') return matchAllLines;
   if (literalPattern.test(grep)) return createLiteralMatcher(Buffer.from(grep.replace(/\\(.)/g, '$1')));
-  const size = programSize(grep);
+  const size = estimateProgramSize(grep);
   if (size > programSizeMax)
     throw new WireError(
       'invalidArgument',
@@ -35,7 +35,7 @@ export function compileMatcher(grep: string): Matcher {
     );
   try {
     const automaton = new Automaton(grep);
-    return (body, from, pace) => automaton.search(body, from, pace);
+    return (body, from, slicer) => automaton.search(body, from, slicer);
   } catch (error) {
     if (!(error instanceof RE2JSSyntaxException)) throw error;
     throw new WireError('invalidArgument', `'grep': ${error.message}`);

@@ -4,7 +4,7 @@ import type { World } from '@kubelab/world';
 const turnMs = 10;
 
 /** Divides long work into time slices, so that history-0 can store data and answer queries in between. */
-export class Pace {
+export class TimeSlicer {
   readonly #world: Pick<World, 'clock' | 'timers'>;
   readonly #signal: AbortSignal;
   #sliceEndMs: number;

@@ -1,6 +1,6 @@
 import type { Block } from '../storage/block.js';
 import { type LinesHead, newline, type Origin, timeAt } from './lines.js';
-import type { Pace } from './pace.js';
+import type { TimeSlicer } from './pace.js';
 import type { Selection } from './selection.js';
 
 /** The origin cache is cleared when its keys have this many characters in total. */
@@ -15,7 +15,7 @@ export interface BlockMatches {
 /** Finds the log lines in stored blocks that match a query and that the user may read. */
 export class Scanner {
   readonly selection: Selection;
-  readonly #pace: Pace;
+  readonly #slicer: TimeSlicer;
   /**
    * Parsed origins (containers or components), keyed by their JSON. Null if the query does not select the
    * origin, or the user may not read its logs.
@@ -23,14 +23,14 @@ export class Scanner {
   readonly #verdicts = new Map<string, Origin | null>();
   #verdictsLength = 0;
 
-  constructor(selection: Selection, pace: Pace) {
+  constructor(selection: Selection, slicer: TimeSlicer) {
     this.selection = selection;
-    this.#pace = pace;
+    this.#slicer = slicer;
   }
 
   /** Returns undefined if the block has no matching lines at or after the offset `from`. */
   async findMatches({ head, body }: Block<LinesHead>, from = 0): Promise<BlockMatches | undefined> {
-    if (this.#pace.shouldPause) await this.#pace.pause();
+    if (this.#slicer.shouldPause) await this.#slicer.pause();
     const { sinceMs, untilMs, matcher } = this.selection;
     if (head.toMs < sinceMs || head.fromMs > untilMs) return undefined;
     const firstLineStart = body.indexOf(newline) + 1;
@@ -39,7 +39,7 @@ export class Scanner {
     // reveal their content.
     const origin = this.#verdicts.has(originJson) ? this.#verdicts.get(originJson) : await this.#checkOrigin(originJson);
     if (!origin) return undefined;
-    let lineStarts = await matcher(body, Math.max(from, firstLineStart), this.#pace);
+    let lineStarts = await matcher(body, Math.max(from, firstLineStart), this.#slicer);
     if (head.fromMs < sinceMs || head.toMs > untilMs)
       lineStarts = lineStarts.filter((start) => timeAt(body, start) >= sinceMs && timeAt(body, start) <= untilMs);
     return lineStarts.length === 0 ? undefined : { origin, lineStarts };

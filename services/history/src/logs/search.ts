@@ -7,7 +7,7 @@ import type { Gaps } from '../storage/gaps.js';
 import { readLinesAfter, formatPosition, parseNumbers, parsePosition } from './follow.js';
 import { type Origin, type PodOrigin, timeAt } from './lines.js';
 import { type LineKey, NewestLines } from './newest.js';
-import { Pace } from './pace.js';
+import { TimeSlicer } from './pace.js';
 import { Scanner } from './scanner.js';
 import { type Selection, selectionOf } from './selection.js';
 import type { LogOffset, LogStore } from './store.js';
@@ -41,9 +41,9 @@ export async function search(
     bytesMax: responseBytesMax,
   };
   const { after, before } = readPaging(fields, store);
-  const histogram = requestedHistogram(fields, world.clock.nowMs());
+  const histogram = createHistogram(fields, world.clock.nowMs());
   const selection = await selectionOf(query);
-  const scanner = new Scanner(selection, new Pace(world, signal));
+  const scanner = new Scanner(selection, new TimeSlicer(world, signal));
   const endOffsets = store.endOffsets();
   const newestLines = after === undefined ? new NewestLines(limits, before) : undefined;
   await scan(store, scanner, endOffsets, { newestLines, histogram });
@@ -108,12 +108,12 @@ function addToHistogram(
 async function findReadableGaps(gaps: Gaps, selection: Selection): Promise<Gap[]> {
   const originOf = ({ origin, source }: LogGap): Origin => origin ?? { component: source };
   const matchingGaps = await gaps.find(selection, (gap) => gap.lane === 'logs' && selection.selects(originOf(gap)));
-  const readable: Gap[] = [];
+  const readableGaps: Gap[] = [];
   for (const gap of matchingGaps) {
     const { source, lane, count, timeMs } = gap;
-    if (await selection.mayRead(originOf(gap))) readable.push({ source, lane, count, timeMs });
+    if (await selection.mayRead(originOf(gap))) readableGaps.push({ source, lane, count, timeMs });
   }
-  return readable;
+  return readableGaps;
 }
 
 function readCount(fields: Query['fields'], name: string, max: number): number | undefined {
@@ -137,7 +137,7 @@ function readPaging(fields: Query['fields'], store: LogStore): { after?: LogOffs
   throw new WireError('invalidArgument', `'before' must be the 'older' value of an earlier response`);
 }
 
-function requestedHistogram(fields: Query['fields'], nowMs: number): Histogram | undefined {
+function createHistogram(fields: Query['fields'], nowMs: number): Histogram | undefined {
   const buckets = readCount(fields, 'buckets', bucketsMax) ?? 0;
   if (buckets === 0) return undefined;
   const fromMs = readNumber(fields, 'sinceMs');

@@ -108,12 +108,12 @@ function textMatcher(grep = '', traceId: string | undefined): Matcher {
     throw new WireError('invalidArgument', `'traceId' must be 32 hexadecimal digits`);
   const id = traceId.toLowerCase();
   const traceIdMatcher = compileMatcher(`(?i)${id}`);
-  return async (body, from, pace) => {
-    const lineStarts = (await traceIdMatcher(body, from, pace)).filter(
+  return async (body, from, slicer) => {
+    const lineStarts = (await traceIdMatcher(body, from, slicer)).filter(
       (start) => findTraceId(textAt(body, start)) === id,
     );
     if (lineStarts.length === 0) return lineStarts;
-    const matching = new Set(await matcher(body, from, pace));
+    const matching = new Set(await matcher(body, from, slicer));
     return lineStarts.filter((start) => matching.has(start));
   };
 }

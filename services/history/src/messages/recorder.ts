@@ -19,7 +19,7 @@ interface MessagesHead extends TaggedHead {
   readonly kinds: readonly string[];
 }
 
-const parse = (line: string): MessageRecord => JSON.parse(line);
+const parseRecord = (line: string): MessageRecord => JSON.parse(line);
 
 /**
  * Stores and serves the inter-component messages that components save for later inspection, such as those of
@@ -52,7 +52,7 @@ function sinkOf(log: TaggedLog<MessagesHead>): LaneSink {
   return {
     cursor: (source) => log.cursor(source),
     append: (head, body) => {
-      const kinds = [...new Set(splitLines(body).map((line) => parse(line).kind))];
+      const kinds = [...new Set(splitLines(body).map((line) => parseRecord(line).kind))];
       return log.append({ tags: [], kinds, ...head }, body);
     },
   };
@@ -69,7 +69,7 @@ async function readLatestMessages(
   for await (const block of log.search({ signal })) {
     if (!block.head.kinds.some((stored) => matchesKind(stored, kind))) continue;
     for (const line of linesOf(block).reverse()) {
-      const record = parse(line);
+      const record = parseRecord(line);
       if (!matchesComponent(record.from, from) || !matchesComponent(record.to, to) || !matchesKind(record.kind, kind)) continue;
       bytes += Buffer.byteLength(line);
       if (bytes > bytesMax) return { records: newestFirst.reverse(), isTruncated: true };

@@ -4,7 +4,7 @@ import { type Cursor, parseLines } from '../storage/block.js';
 import type { SegmentLog } from '../storage/segment-log.js';
 
 /** The maximum number of records in memory. Older ones are read from the disk. */
-const recentMax = 10_000;
+const recentRecordsMax = 10_000;
 /** The maximum number of records in a response. The oldest are left out. */
 const resultsMax = 40_000;
 
@@ -20,8 +20,8 @@ export interface ConnectionRecord extends ConnectionCount {
 export class ConnectionSeries implements LaneSink {
   readonly #log: SegmentLog;
   readonly #onRecord: (record: ConnectionRecord) => void;
-  readonly #recent: ConnectionRecord[] = [];
-  /** `#recent` has all counts that end after this time. */
+  readonly #recentRecords: ConnectionRecord[] = [];
+  /** `#recentRecords` has all counts that end after this time. */
   #recentAfterMs: number;
 
   constructor(log: SegmentLog, onRecord: (record: ConnectionRecord) => void) {
@@ -37,9 +37,9 @@ export class ConnectionSeries implements LaneSink {
   async append(head: Batch['head'], body: Uint8Array): Promise<void> {
     const records = parseLines<ConnectionRecord>(body);
     await this.#log.append({ ...head, fromMs: Math.min(...records.map(({ fromMs }) => fromMs)) }, body);
-    this.#recent.push(...records);
-    if (this.#recent.length > recentMax)
-      for (const { toMs } of this.#recent.splice(0, recentMax / 2))
+    this.#recentRecords.push(...records);
+    if (this.#recentRecords.length > recentRecordsMax)
+      for (const { toMs } of this.#recentRecords.splice(0, recentRecordsMax / 2))
         this.#recentAfterMs = Math.max(this.#recentAfterMs, toMs);
     for (const record of records) this.#onRecord(record);
   }
@@ -47,7 +47,7 @@ export class ConnectionSeries implements LaneSink {
   /** Returns the counts of a period, sorted by `fromMs`. */
   async within(period: { readonly sinceMs: number; readonly untilMs: number }): Promise<ConnectionRecord[]> {
     const isInMemory = period.sinceMs > this.#recentAfterMs;
-    const records = isInMemory ? this.#recent : [];
+    const records = isInMemory ? this.#recentRecords : [];
     if (!isInMemory)
       for await (const { body } of this.#log.blocks({ ...period, newestFirst: true }))
         if (records.push(...parseLines<ConnectionRecord>(body)) >= resultsMax) break;

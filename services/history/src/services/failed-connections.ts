@@ -7,7 +7,7 @@ import { dependencyAgeMaxMs } from '../sockets/dependency-log.js';
 
 /** How long a failed connection is listed. This exceeds the longest back-off of a crashing container. */
 const retentionMs = 360_000;
-const refreshMs = 1_000;
+const refreshIntervalMs = 1_000;
 /** The oldest entries beyond this number are forgotten. */
 const entriesMax = 1_000;
 
@@ -18,8 +18,8 @@ const entriesMax = 1_000;
 export class FailedConnections {
   readonly #context: RecorderContext;
   readonly #entries = new Map<string, FailedConnection>();
-  readonly #readToMs = new WeakMap<Source, number>();
-  #refresh: { readonly timeMs: number; readonly missing: Promise<string[]> } | undefined;
+  readonly #readUntilMs = new WeakMap<Source, number>();
+  #lastRefresh: { readonly timeMs: number; readonly missing: Promise<string[]> } | undefined;
 
   constructor(context: RecorderContext) {
     this.#context = context;
@@ -46,24 +46,24 @@ export class FailedConnections {
 
   /** Returns the names of the kube-proxies that could not be read. */
   #update(nowMs: number): Promise<string[]> {
-    if (this.#refresh === undefined || Math.abs(nowMs - this.#refresh.timeMs) > refreshMs) {
+    if (this.#lastRefresh === undefined || Math.abs(nowMs - this.#lastRefresh.timeMs) > refreshIntervalMs) {
       const proxies = this.#context.sources.list().filter(({ name }) => name.startsWith('kube-proxy-'));
       const missing = Promise.all(proxies.map((proxy) => this.#readProxy(proxy, nowMs))).then((wasRead) =>
         proxies.filter((_, index) => !wasRead[index]).map(({ name }) => name),
       );
-      this.#refresh = { timeMs: nowMs, missing };
+      this.#lastRefresh = { timeMs: nowMs, missing };
     }
-    return this.#refresh.missing;
+    return this.#lastRefresh.missing;
   }
 
   async #readProxy(proxy: Source, nowMs: number): Promise<boolean> {
     if (!proxy.client.connected) return false;
-    const since = Math.max(this.#readToMs.get(proxy) ?? 0, nowMs - dependencyAgeMaxMs);
+    const since = Math.max(this.#readUntilMs.get(proxy) ?? 0, nowMs - dependencyAgeMaxMs);
     const request = { head: { follow: false, since }, payload: noBytes };
     const result = await queryComponent(this.#context.world, proxy, async (client, callOptions) => {
       for await (const { head } of client.openStream('debug.messages', request, callOptions)) {
         for (const { hop, timeMs } of head as MessageRecord[]) {
-          this.#readToMs.set(proxy, Math.min(timeMs, nowMs));
+          this.#readUntilMs.set(proxy, Math.min(timeMs, nowMs));
           if (!hop) continue;
           this.#recordOutcome(hop);
           this.#addDependency(hop);

@@ -1,7 +1,7 @@
 import { ApiError, isKubeObject, type KindInfo, type KubeObject } from '@kubelab/api';
 import { type Client, keyOf } from '@kubelab/client';
 import { waitForAbort, type Timer } from '@kubelab/world';
-import { type StoredChange, recordOf } from '../changes/change-log.js';
+import { type StoredChange, parseFullRecord } from '../changes/change-log.js';
 import type { RecorderContext } from '../recorder.js';
 
 /**
@@ -70,7 +70,7 @@ export class ObjectFeed {
     const { group, resource, revision, timeMs, type } = foundChange.change;
     for (const [kind, knownObjects] of this.#knownByKind) {
       if (kind.resource !== resource || kind.group !== group) continue;
-      const { object } = recordOf(foundChange);
+      const { object } = parseFullRecord(foundChange);
       if (!isKubeObject(object)) return;
       const previousVersion = knownObjects.get(keyOf(object));
       // Compare times too: after an etcd restore, a later write can have a lower revision.

@@ -9,11 +9,11 @@ import type { Outage } from './outage-steps.js';
 /** Starting pods may take this long, if no client is known to wait for them. */
 const waitTimeoutMs = 60_000;
 /** Clients may wait this long for the normal replacement of a pod, as in a rollout with `Recreate`. */
-const replacementMs = 10_000;
+const replacementGraceMs = 10_000;
 /** A Service that has had no endpoint for this long is not merely flapping. */
 const establishedAfterMs = 10_000;
 /** After a cluster restarts, its old endpoints look ready until the kubelets report, for up to this long. */
-const restartMs = 30_000;
+const restartGraceMs = 30_000;
 
 /** The measurements that decide whether a finding is an incident. */
 export interface OutageContext {
@@ -37,9 +37,9 @@ export interface OutageContext {
 export function detectOutage(finding: Finding, context: OutageContext): Outage | undefined {
   if (finding.isFault || finding.state === 'works') return undefined;
   const { target } = context;
-  const rule =
+  const findSymptom =
     { Service: serviceSymptom, Ingress: ingressSymptom, Pod: podSymptom }[target.kind] ?? workloadSymptom;
-  const [text, sinceMs] = rule(finding, context) ?? [];
+  const [text, sinceMs] = findSymptom(finding, context) ?? [];
   if (sinceMs === undefined) return undefined;
   const title = `${nameOf(target)} ${text}`;
   const outage = { target, title, sinceMs, finding: withoutOldSuspects(finding, context) };
@@ -48,12 +48,12 @@ export function detectOutage(finding: Finding, context: OutageContext): Outage |
 
 /**
  * Whether an outage may merely be due to a cluster restart. If so, it is reported only once it has lasted for
- * `restartMs`, with its original start time.
+ * `restartGraceMs`, with its original start time.
  */
 function mayBeRestarting({ sinceMs, finding }: Outage, context: OutageContext): boolean {
   const { nowMs, predatesStart, trafficSinceMs = 0 } = context;
   if (!predatesStart || finding.symptom === 'noPod' || finding.changes.length > 0) return false;
-  return sinceMs < trafficSinceMs + restartMs && nowMs < sinceMs + restartMs;
+  return sinceMs < trafficSinceMs + restartGraceMs && nowMs < sinceMs + restartGraceMs;
 }
 
 /**
@@ -116,7 +116,7 @@ function failsClients(
   // before the loss also indicates clients.
   if (succeededMs <= endpointsLostAtMs - (failures === undefined ? sameMomentMs : staleMs)) return false;
   // Terminating pods serve until they exit.
-  return (keepsFailing(traffic) && !isExpected) || nowMs - Math.max(endpointsLostAtMs, succeededMs) > replacementMs;
+  return (keepsFailing(traffic) && !isExpected) || nowMs - Math.max(endpointsLostAtMs, succeededMs) > replacementGraceMs;
 }
 
 /**

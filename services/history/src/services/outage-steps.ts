@@ -3,7 +3,7 @@
 
 import type { Step, StepCause, Subject } from '@kubelab/telemetry';
 import type { Finding, CauseLink, ObjectChange, Ref } from '../diagnosis/contract.js';
-import { formatAction, formatFieldChanges, kubectlArgsOf, nameOf, remedyOf } from '../diagnosis/words.js';
+import { formatAction, formatFieldChanges, kubectlArgsOf, nameOf, suggestRemedy } from '../diagnosis/words.js';
 
 export function subjectOf({ kind, namespace, name }: Ref): Subject {
   return `${kind.toLowerCase()}/${namespace}/${name}`;
@@ -75,7 +75,7 @@ export function createOutageSteps({ target, title, sinceMs, finding }: Outage, i
     {
       ...symptom,
       causes,
-      remedy: remedyOf(finding) ?? `For the current diagnosis, run 'kubelab why ${kubectlArgsOf(target)}'.`,
+      remedy: suggestRemedy(finding) ?? `For the current diagnosis, run 'kubelab why ${kubectlArgsOf(target)}'.`,
     },
   ];
 }
@@ -87,7 +87,7 @@ export function unconfirmedStep(target: Ref, timeMs: number): Step {
   return { kind: 'app.affected', subject, text, timeMs, causes: [{ kind: 'app.failing', subject }] };
 }
 
-export function recoveredSteps(
+export function createRecoverySteps(
   target: Ref,
   { links }: Finding,
   timeMs: number,

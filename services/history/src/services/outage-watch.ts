@@ -14,7 +14,7 @@ import {
 import type { RecorderContext } from '../recorder.js';
 import type { EndpointSeries } from './endpoint-series.js';
 import { isEstablished, detectOutage } from './outage-rules.js';
-import { createOutageSteps, type Outage, recoveredSteps, subjectOf, unconfirmedStep } from './outage-steps.js';
+import { createOutageSteps, type Outage, createRecoverySteps, subjectOf, unconfirmedStep } from './outage-steps.js';
 import type { RecentTraffic } from './traffic.js';
 
 const tickMs = 500;
@@ -31,7 +31,7 @@ const trafficMs = 5_000;
 const pauseMsMax = 60_000;
 /** Limits on suspected objects: in total, and per round. Further ones are dropped. */
 const suspectsMax = 2_000;
-const roundMax = 50;
+const checksPerRoundMax = 50;
 /**
  * The delay between rounds is this factor times the duration of the faster of the last two rounds, up to
  * `backoffMsMax`. A single slow round has probably waited for a failover, and a backoff after it could miss a
@@ -223,7 +223,7 @@ export class OutageWatch {
     if (stopping.aborted || this.#suspects.size === 0) return;
     this.#timer ??= world.timers.setTimeout(async () => {
       const startMs = this.#nowMs();
-      const hasExamined = await this.#round(startMs);
+      const hasExamined = await this.#runRound(startMs);
       const tookMs = this.#nowMs() - startMs;
       const backoffMs = backoffFactor * Math.min(tookMs, this.#lastRoundMs);
       if (hasExamined) this.#lastRoundMs = tookMs;
@@ -233,7 +233,7 @@ export class OutageWatch {
   }
 
   /** Returns whether any examination finished. */
-  async #round(nowMs: number): Promise<boolean> {
+  async #runRound(nowMs: number): Promise<boolean> {
     const {
       collectEvidence,
       stopping,
@@ -244,7 +244,7 @@ export class OutageWatch {
       .sort((a, b) => a.dueAtMs - b.dueAtMs);
     const evidence = collectEvidence();
     let hasExamined = false;
-    for (const suspect of dueSuspects.slice(0, roundMax)) {
+    for (const suspect of dueSuspects.slice(0, checksPerRoundMax)) {
       const isLate = nowMs - suspect.dueAtMs > lateAfterMs;
       suspect.dueAtMs = nowMs + Math.min(pauseMsMax, Math.max(2 * tickMs, (nowMs - suspect.changedAtMs) / 5));
       try {
@@ -271,8 +271,8 @@ export class OutageWatch {
     const namespace = await get(evidence, 'Namespace', { namespace: '', name: target.namespace });
     const [firstFinding] = findings;
     if (firstFinding === undefined || this.#suspects.get(subjectOf(target)) !== suspect) return;
-    const points = this.#dependencies.endpoints.historyOf(service);
-    const endpointsLostAtMs = points.length > 1 && points.at(-1)?.ready === 0 ? points.at(-1)?.timeMs : undefined;
+    const endpointHistory = this.#dependencies.endpoints.historyOf(service);
+    const endpointsLostAtMs = endpointHistory.length > 1 && endpointHistory.at(-1)?.ready === 0 ? endpointHistory.at(-1)?.timeMs : undefined;
     const traffic = isService ? await evidence.traffic(service) : this.#trafficOf(target);
     if (firstFinding.isFault) suspect.lastFaultAtMs = nowMs;
     const context = {
@@ -282,7 +282,7 @@ export class OutageWatch {
       endpointsLostAtMs,
       traffic,
       trafficSinceMs: this.#startedMs,
-      predatesStart: (points[0]?.timeMs ?? nowMs) < this.#startedMs,
+      predatesStart: (endpointHistory[0]?.timeMs ?? nowMs) < this.#startedMs,
       isRollingOut: suspect.rollout?.isInProgress === true,
       followsFault: (suspect.lastFaultAtMs ?? 0) >= (endpointsLostAtMs ?? nowMs),
     };
@@ -340,8 +340,8 @@ export class OutageWatch {
       failures !== undefined || (suspect.target.kind === 'Ingress' && succeededMs !== undefined);
     suspect.told = {
       needsSuccess: suspect.told?.needsSuccess || (hasClients && outage.finding.symptom !== 'noPod'),
-      causes: [...causes, causeKeyOf(outage)].slice(-roundMax),
-      objects: [...objects, ...relatedObjects].slice(-roundMax),
+      causes: [...causes, causeKeyOf(outage)].slice(-checksPerRoundMax),
+      objects: [...objects, ...relatedObjects].slice(-checksPerRoundMax),
       changedMs: Math.max(outage.sinceMs, ...changes.map(({ timeMs }) => timeMs)),
     };
     this.#dependencies.store({ timeMs: evidence.nowMs, target: suspect.target, told: suspect.told });
@@ -370,7 +370,7 @@ export class OutageWatch {
       change && change.timeMs > told.changedMs && change.timeMs <= (suspect.verdict?.sinceMs ?? 0)
         ? change
         : undefined;
-    for (const step of recoveredSteps(target, finding, timeMs, repair)) telemetry.tracer.recordStep(step);
+    for (const step of createRecoverySteps(target, finding, timeMs, repair)) telemetry.tracer.recordStep(step);
     suspect.told = undefined;
     suspect.isUnconfirmed = false;
     this.#awaitingSuccess.delete(suspect);

@@ -62,7 +62,7 @@ export async function recordServices(
   });
   const failedConnections = new FailedConnections(context);
   const reachability = trackReachability(context);
-  const past: RecordedEvidence = {
+  const recordedEvidence: RecordedEvidence = {
     edits: (scope) => findEdits(changes, scope, stopping, tracer.nowMs()),
     traffic: async (service) => traffic.get(service),
     sockets: async (namespace) =>
@@ -71,7 +71,7 @@ export async function recordServices(
     // Incident reports are shared with others, so they never quote logs.
     lastLogLine: async () => undefined,
   };
-  const collectEvidence = () => gatherEvidence(client, past, tracer.nowMs());
+  const collectEvidence = () => gatherEvidence(client, recordedEvidence, tracer.nowMs());
   const watch = new OutageWatch({ ...context, endpoints, traffic, collectEvidence, store });
   const measurements: HandlerState = { endpoints, traffic, watch };
   for await (const { body } of endpointsLog.blocks())
@@ -125,16 +125,16 @@ async function readMeasurements(
   period: { readonly sinceMs: number; readonly untilMs: number },
   series: { endpoints: EndpointSeries; backends: BackendSeries; connections: ConnectionSeries },
 ) {
-  const points = series.endpoints.within(period);
+  const endpointsByService = series.endpoints.within(period);
   const samples = new Map<string, ConnectionCount[]>(
-    [apiEndpoint, ...points.keys()].map((name) => [name, []]),
+    [apiEndpoint, ...endpointsByService.keys()].map((name) => [name, []]),
   );
   for (const { service, ...sample } of await series.connections.within(period))
     samples.get(service)?.push(sample);
   const samplesOf = (name: string) => samples.get(name) ?? [];
   return {
     apiConnections: samplesOf(apiEndpoint),
-    services: [...points].map(([service, endpoints]) => ({
+    services: [...endpointsByService].map(([service, endpoints]) => ({
       service,
       endpoints,
       backends: series.backends.within(service, period),

@@ -2,7 +2,7 @@ import type { Traffic } from '../diagnosis/contract.js';
 import type { ConnectionRecord } from './connection-series.js';
 
 /** The failure count is cleared when a connection succeeds this long after the last failure. */
-const recoveryMs = 3_000;
+const recoveryDelayMs = 3_000;
 /**
  * The time that kube-proxies need to apply a change. Failures within this time after a change are ignored.
  */
@@ -29,7 +29,7 @@ function addRecord(traffic: Traffic, record: ConnectionRecord, changedMs: number
       fromMs: failures?.fromMs ?? failedFromMs,
       toMs: Math.max(failedToMs, failures?.toMs ?? 0),
     };
-  } else if (succeeded > 0 && toMs > (failures?.toMs ?? 0) + recoveryMs) failures = undefined;
+  } else if (succeeded > 0 && toMs > (failures?.toMs ?? 0) + recoveryDelayMs) failures = undefined;
   return { failures, succeededMs, failedMs: Math.max(failedToMs, traffic.failedMs ?? 0) };
 }
 

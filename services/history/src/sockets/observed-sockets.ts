@@ -35,7 +35,7 @@ export class ObservedSockets {
   add(sample: SocketSample): void {
     this.#samplesByNode.set(sample.node, sample);
     for (const { pod, addresses } of sample.pods) {
-      for (const address of addresses) this.#remember(address, pod);
+      for (const address of addresses) this.#rememberAddress(address, pod);
     }
     for (const pod of sample.pods) this.#recordDependencies(pod, sample.timeMs);
     for (const observation of observationsOf(sample, this.directory)) {
@@ -77,7 +77,7 @@ export class ObservedSockets {
     return { ...pod, flows };
   }
 
-  #remember(address: string, pod: string): void {
+  #rememberAddress(address: string, pod: string): void {
     this.#podByAddress.delete(address);
     this.#podByAddress.set(address, pod);
     if (this.#podByAddress.size <= addressesMax) return;

@@ -36,7 +36,7 @@ export class DataFolder {
   /** When the folder was created. Earlier versions did not record this. */
   readonly createdMs: number | undefined;
   /** Why writes fail. Undefined once a write has succeeded. */
-  problem: string | undefined;
+  writeError: string | undefined;
   /** The first and the last write of the latest series of failures. */
   #failurePeriod: { readonly fromMs: number; readonly toMs: number } | undefined;
   readonly #world: World;
@@ -94,8 +94,8 @@ export class DataFolder {
   async tryWrite(write: () => Promise<void>): Promise<boolean> {
     try {
       await write();
-      if (this.problem !== undefined) this.#log.info({}, 'the history can be written again');
-      this.problem = undefined;
+      if (this.writeError !== undefined) this.#log.info({}, 'the history can be written again');
+      this.writeError = undefined;
       return true;
     } catch (error) {
       this.#recordWriteError(error);
@@ -109,7 +109,7 @@ export class DataFolder {
    */
   notStoringSinceMs(): number | undefined {
     const isRecent = this.#world.clock.nowMs() < (this.#failurePeriod?.toMs ?? 0) + catchUpMs;
-    return this.problem !== undefined || isRecent ? this.#failurePeriod?.fromMs : undefined;
+    return this.writeError !== undefined || isRecent ? this.#failurePeriod?.fromMs : undefined;
   }
 
   status(): PartStatus[] {
@@ -126,9 +126,9 @@ export class DataFolder {
 
   #recordWriteError(error: unknown): void {
     if (!(error instanceof DiskError)) throw error;
-    if (this.problem === undefined) this.#log.error({ error }, 'the history cannot be written');
+    if (this.writeError === undefined) this.#log.error({ error }, 'the history cannot be written');
     const nowMs = this.#world.clock.nowMs();
     this.#failurePeriod = { fromMs: this.notStoringSinceMs() ?? nowMs, toMs: nowMs };
-    this.problem ??= error.message;
+    this.writeError ??= error.message;
   }
 }

@@ -103,7 +103,7 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
       // After a failed write the next one starts at the same place.
       await file.write(segment.bytes, buffers);
       this.#recordBlock(segment, head, segment.bytes + buffers.reduce((sum, part) => sum + part.length, 0));
-      await this.#removeOld();
+      await this.#removeOldSegments();
     });
   }
 
@@ -148,7 +148,7 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
       const ageMs = this.#world.clock.nowMs() - this.#openedAtMs;
       if (ageMs > segmentAgeMaxMs) await this.#seal();
       await this.#openFile?.sync();
-      await this.#removeOld();
+      await this.#removeOldSegments();
     });
   }
 
@@ -237,7 +237,7 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
     await disk.syncDirectory(this.#directory);
   }
 
-  async #removeOld(): Promise<void> {
+  async #removeOldSegments(): Promise<void> {
     const { bytesMax, ageMaxMs } = this.#limits;
     const oldestMs = this.#world.clock.nowMs() - ageMaxMs;
     for (;;) {

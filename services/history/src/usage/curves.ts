@@ -2,7 +2,7 @@ import {
   type MetricName,
   metricNames,
   type PodGrouping,
-  rounded,
+  roundToFourDigits,
   type UsageQuery,
   type UsageResponse,
   type UsageSeries,
@@ -24,7 +24,7 @@ export interface Selection extends UsageQuery {
   readonly top: MetricName;
 }
 
-type Visit = (key: string, point: number, entry: Entry) => void;
+type Visit = (key: string, pointIndex: number, entry: Entry) => void;
 
 /**
  * Builds the response to a resource usage query. Each selected pod, node, component or group is a series,
@@ -32,35 +32,35 @@ type Visit = (key: string, point: number, entry: Entry) => void;
  * finds the largest ones, and a second pass reads these.
  */
 export async function buildUsageResponse(
-  reading: UsageWindow,
+  usageWindow: UsageWindow,
   selection: Selection,
   signal: AbortSignal,
 ): Promise<UsageResponse> {
-  const { startMs, stepMs, points } = reading;
+  const { startMs, stepMs, points } = usageWindow;
   const { scope, limit, top, by } = selection;
   const scan = async (visit: Visit) => {
-    for await (const table of reading.tables(scope)) {
+    for await (const table of usageWindow.tables(scope)) {
       signal.throwIfAborted();
-      const point = Math.floor((table.timeMs - startMs) / stepMs);
-      if (point < 0 || point >= points) continue;
+      const pointIndex = Math.floor((table.timeMs - startMs) / stepMs);
+      if (pointIndex < 0 || pointIndex >= points) continue;
       for (const entry of entriesOf(table))
-        if (matches(selection, entry)) visit(keyOf(by, entry), point, entry);
+        if (matches(selection, entry)) visit(keyOf(by, entry), pointIndex, entry);
     }
   };
   let series = new Map<string, MergedSamples[]>();
-  const addPoint: Visit = (key, point, entry) => {
+  const addPoint: Visit = (key, pointIndex, entry) => {
     const samplesByPoint = series.get(key);
     if (samplesByPoint === undefined) return;
-    samplesByPoint[point] ??= new MergedSamples();
-    samplesByPoint[point].add(entry);
+    samplesByPoint[pointIndex] ??= new MergedSamples();
+    samplesByPoint[pointIndex].add(entry);
   };
   let totals = new Map<string, number>();
-  await scan((key, point, entry) => {
+  await scan((key, pointIndex, entry) => {
     totals.set(key, (totals.get(key) ?? 0) + amountOf(top, entry));
     if (totals.size > candidatesMax) totals = new Map(pickLargest(totals, candidatesMax / 2));
     if (totals.size > limit) return;
     if (!series.has(key)) series.set(key, []);
-    addPoint(key, point, entry);
+    addPoint(key, pointIndex, entry);
   });
   const isLimited = totals.size > limit;
   if (isLimited) {
@@ -116,9 +116,9 @@ function seriesOf(
   { points, aggregation }: { readonly points: number; readonly aggregation: 'single' | 'group' },
 ): UsageSeries {
   const curves = metricNames.flatMap((metric) => {
-    const curve = Array.from({ length: points }, (_, point) => {
-      const value = samplesByPoint[point]?.value(metric, aggregation);
-      return value === undefined ? null : rounded(value);
+    const curve = Array.from({ length: points }, (_, pointIndex) => {
+      const value = samplesByPoint[pointIndex]?.value(metric, aggregation);
+      return value === undefined ? null : roundToFourDigits(value);
     });
     return curve.some((value) => value !== null) ? [[metric, curve] as const] : [];
   });

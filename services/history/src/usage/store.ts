@@ -63,7 +63,7 @@ export class UsageStore implements LaneSink {
     });
     const [samples, ...summaries] = tierConfigs;
     const store = new UsageStore(clock, await openTier(samples), await Promise.all(summaries.map(openTier)));
-    await folder.tryWrite(() => store.#rewind());
+    await folder.tryWrite(() => store.#rewindCursors());
     return store;
   }
 
@@ -124,7 +124,7 @@ export class UsageStore implements LaneSink {
    */
   async #update(): Promise<void> {
     const nowMs = this.#clock.nowMs();
-    for (const [source, tier] of this.#pairs()) {
+    for (const [source, tier] of this.#adjacentTiers()) {
       const step = Math.floor(nowMs / tier.stepMs);
       if (tier.updatedIn === step) continue;
       for (const range of rangesAfter(source.log, tier.log.cursor(finerTierSource))) {
@@ -143,8 +143,8 @@ export class UsageStore implements LaneSink {
    * Moves back a cursor that points beyond the end of the finer tier. That happens if a power cut truncated
    * that tier, or if all segments have expired and their numbers begin again.
    */
-  async #rewind(): Promise<void> {
-    for (const [source, { log }] of this.#pairs()) {
+  async #rewindCursors(): Promise<void> {
+    for (const [source, { log }] of this.#adjacentTiers()) {
       const { number: run = 0, bytes: last = 0 } = source.log.segments().at(-1) ?? {};
       const cursor = log.cursor(finerTierSource);
       if (cursor === undefined || (Number(cursor.run) - run || cursor.last - last) <= 0) continue;
@@ -153,7 +153,7 @@ export class UsageStore implements LaneSink {
     }
   }
 
-  #pairs(): (readonly [source: Tier, summary: Tier])[] {
+  #adjacentTiers(): (readonly [source: Tier, summary: Tier])[] {
     return this.#tiers.flatMap((source, index) => {
       const summary = this.#tiers[index + 1];
       return summary === undefined ? [] : [[source, summary] as const];

@@ -59,7 +59,7 @@ export class DelayDevice {
   }
 
   /** Returns the index of the interface behind each address of the node's pods. */
-  async podInterfaces(): Promise<ReadonlyMap<string, number>> {
+  async readPodInterfaces(): Promise<ReadonlyMap<string, number>> {
     const indexes = await this.#readInterfaceIndexes();
     const indexByAddress = new Map<string, number>();
     for (const cidr of this.#podCidrs) {

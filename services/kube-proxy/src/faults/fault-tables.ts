@@ -92,7 +92,7 @@ export function buildFaultTable(input: FaultTableInput): NftTable {
   if (ports === undefined) return { sets, chains, hooks };
   chains.set('delay', markRules());
   addHook('prerouting', [...hairpinRules, ...delays.flatMap(delayRules)]);
-  addHook('input', relayGuard(ports));
+  addHook('input', relayGuardRules(ports));
   return { sets, chains, hooks };
 }
 
@@ -166,7 +166,7 @@ function markRules(): string[] {
 }
 
 /** The device and the relay listen on all addresses, but may only get packets from each other. */
-function relayGuard({ device, relay }: RelayPorts): string[] {
+function relayGuardRules({ device, relay }: RelayPorts): string[] {
   return [
     `iif lo ip saddr 127.0.0.1 udp sport ${relay} udp dport ${device} accept`,
     `meta nfproto ipv4 udp dport ${device} drop`,

@@ -17,7 +17,7 @@ export interface LinkDependencies {
   readonly world: World;
   readonly faults: () => readonly ActivePodFault[];
   readonly isPod: (address: string) => boolean;
-  readonly socketOwners: Pick<SocketOwners, 'podAddress'>;
+  readonly socketOwners: Pick<SocketOwners, 'findPodAddress'>;
   readonly delayQueue: PacketDelayQueue;
   /** Called when the faults or their pods have changed. */
   readonly waiters: Set<() => void>;
@@ -71,7 +71,7 @@ export class FaultyLink implements Link {
     };
   }
 
-  resets(direction: TrafficDirection): boolean {
+  shouldReset(direction: TrafficDirection): boolean {
     const faults = this.#matchFaults(direction);
     return faults.some(({ segment }) => segment.reset) && !faults.some(({ isBlocking }) => isBlocking);
   }
@@ -140,7 +140,7 @@ export class FaultyLink implements Link {
     const { isPod, socketOwners } = this.#dependencies;
     const { address } = this.#connection.client;
     const needsSearch = () => !isPod(address) && isLocalClient(this.#connection);
-    this.#clientAddress ??= (needsSearch() ? socketOwners.podAddress(this.#connection) : undefined) ?? address;
+    this.#clientAddress ??= (needsSearch() ? socketOwners.findPodAddress(this.#connection) : undefined) ?? address;
     return this.#clientAddress;
   }
 

@@ -36,7 +36,7 @@ export class PacketDelayQueue {
     const send = () => this.add(remainingFaults, transfer, deliver);
     const { bytes } = transfer;
     if (this.#waitingPackets.size >= waitingPacketsMax || this.#waitingBytes + bytes > waitingBytesMax) return;
-    const extraMs = fault.shaper.packetMs(this.#world, transfer);
+    const extraMs = fault.shaper.packetDelayMs(this.#world, transfer);
     if (extraMs === undefined) return;
     const timer = this.#world.timers.setTimeout(() => this.#send(packet), fault.segment.delayMs + extraMs);
     const packet: DelayedPacket = { fault, bytes, send, timer };

@@ -55,11 +55,11 @@ export class PacketFaults {
     const delays = faults.filter(({ holdsPackets }) => holdsPackets);
     this.#delayFaults = delays;
     const senders = this.#assignSlots(delays.flatMap(({ from, to }) => [...from.addresses, ...to.addresses]));
-    const interfaces = delays.length === 0 ? new Map<string, number>() : await this.#prepareDetour();
+    const interfaces = delays.length === 0 ? new Map<string, number>() : await this.#prepareRelay();
     const { podCidrs } = this.#options;
     const input = { filters, delays, senders, ports: this.#relay?.ports, podCidrs, localPodAddresses, interfaces };
     await this.#table.write(faults.length === 0 ? undefined : buildFaultTable(input));
-    if (delays.length === 0) await this.#removeDetour();
+    if (delays.length === 0) await this.#removeRelay();
     if (filters.length > 0) await this.#countDrops(filters);
   }
 
@@ -79,10 +79,10 @@ export class PacketFaults {
   }
 
   /** Returns the interfaces of the pods to which delayed packets can be delivered. */
-  async #prepareDetour(): Promise<ReadonlyMap<string, number>> {
+  async #prepareRelay(): Promise<ReadonlyMap<string, number>> {
     try {
       if (this.#relay === undefined || this.delayError !== undefined) await this.#createRelay();
-      const interfaces = await this.#device.podInterfaces();
+      const interfaces = await this.#device.readPodInterfaces();
       await this.#deliveryTable.write(buildDeliveryTable(this.#device.name, interfaces));
       this.delayError = undefined;
       return interfaces;
@@ -94,7 +94,7 @@ export class PacketFaults {
 
   async #createRelay(): Promise<void> {
     const { log, delayQueue } = this.#options;
-    await this.#removeDetour();
+    await this.#removeRelay();
     this.#relay = await openPacketRelay(log, (packet, send) => {
       const transfer = { ...packet, source: this.#senders.get(packet.slot) ?? packet.source };
       const faults = this.#delayFaults.filter((fault) => !fault.isHealed && fault.affects(transfer));
@@ -105,7 +105,7 @@ export class PacketFaults {
     await this.#device.create(this.#relay.ports);
   }
 
-  async #removeDetour(): Promise<void> {
+  async #removeRelay(): Promise<void> {
     this.#relay?.close();
     this.#relay = undefined;
     if (this.#mayHaveDevice && (await this.#device.exists()))

@@ -18,7 +18,7 @@ const receiveBufferBytes = 8 * 2 ** 20;
  * bytes 2 and 3 of the header are the lower half of the packet's mark.
  */
 const markOffset = 2;
-const plainFlags = 0x0800_0000;
+const standardVxlanFlags = 0x0800_0000;
 const sourceMacEnd = 19;
 const ipOffset = 22;
 
@@ -45,7 +45,7 @@ export async function openPacketRelay(
   socket.on('message', (data, { address }) => {
     if (address !== loopback || data.byteLength <= sourceMacEnd) return;
     const slot = data.readUInt16BE(markOffset) & slotMask;
-    data.writeUInt32BE(plainFlags);
+    data.writeUInt32BE(standardVxlanFlags);
     // Change the source MAC address, because the device drops frames that come from its own address.
     data.writeUInt8(data.readUInt8(sourceMacEnd) ^ 1, sourceMacEnd);
     onPacket(

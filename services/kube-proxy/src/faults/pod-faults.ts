@@ -18,7 +18,7 @@ import { ActivePodFault } from './selected-pods.js';
 /** Changes of pods within this time are applied together. */
 const syncDelayMs = 20;
 /** While there are faults, the kernel's counters and the pods' interfaces are read at this interval. */
-const resyncMs = 2_000;
+const resyncIntervalMs = 2_000;
 /**
  * How long a new fault waits for the pod list. After that, the fault has a warning until the list arrives.
  */
@@ -62,10 +62,10 @@ export class PodFaults implements FaultList<PodNetworkFault> {
   #podAddresses: ReadonlySet<string> = new Set();
   #localAddresses: readonly string[] = [];
   /** Undefined unless the node's pods have separate network namespaces. */
-  #packets: PacketFaults | undefined;
+  #packetFaults: PacketFaults | undefined;
   #packetError: unknown;
   #syncTimer: Timer | undefined;
-  #resync: Timer | undefined;
+  #resyncTimer: Timer | undefined;
   #work: Promise<void> = Promise.resolve();
   #isKernelSyncQueued = false;
   #isStopped = false;
@@ -86,7 +86,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
     };
     // The first sync also removes the rules of a kube-proxy that was killed.
     nodes.addHandlers({
-      changed: (node) => void (this.#packets === undefined && hasPodNetworks(node) && this.#scheduleSync()),
+      changed: (node) => void (this.#packetFaults === undefined && hasPodNetworks(node) && this.#scheduleSync()),
     });
   }
 
@@ -131,7 +131,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
     const healed = this.#applyChange({ added: [], healed: this.#faults });
     this.#isStopped = true;
     this.#syncTimer?.cancel();
-    this.#resync?.cancel();
+    this.#resyncTimer?.cancel();
     await Promise.all([healed, this.#work]);
   }
 
@@ -204,7 +204,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
     const podCidrs = podCidrsOf(node);
     const { delayQueue } = this.#linkDependencies;
     if (hasPodNetworks(node) && podCidrs.length > 0)
-      this.#packets ??= new PacketFaults({
+      this.#packetFaults ??= new PacketFaults({
         world,
         log,
         podCidrs,
@@ -212,9 +212,9 @@ export class PodFaults implements FaultList<PodNetworkFault> {
         watch,
         onRemoved: () => this.#scheduleSync(),
       });
-    if (this.#packets === undefined) return;
+    if (this.#packetFaults === undefined) return;
     try {
-      await this.#packets.apply(
+      await this.#packetFaults.apply(
         this.#faults.filter(({ isProxyOnly }) => !isProxyOnly),
         this.#localAddresses,
       );
@@ -224,9 +224,9 @@ export class PodFaults implements FaultList<PodNetworkFault> {
         log.error({ error }, 'the rules for faults between pods could not be changed; it is retried');
       this.#packetError = error;
     }
-    this.#resync?.cancel();
+    this.#resyncTimer?.cancel();
     if (!this.#isStopped && (this.#faults.length > 0 || this.#packetError !== undefined))
-      this.#resync = world.timers.setTimeout(() => void this.#sync(), resyncMs);
+      this.#resyncTimer = world.timers.setTimeout(() => void this.#sync(), resyncIntervalMs);
   }
 
   #handleOf(activeFault: ActivePodFault): PodFaultHandle {
@@ -253,8 +253,8 @@ export class PodFaults implements FaultList<PodNetworkFault> {
       proxyMode === 'nftables'
         ? 'nothing is affected'
         : "only connections through Services are affected, not those to a pod's own address (headless Services)";
-    const error = this.#packetError ?? (holdsPackets ? this.#packets?.delayError : undefined);
-    if (this.#packets === undefined)
+    const error = this.#packetError ?? (holdsPackets ? this.#packetFaults?.delayError : undefined);
+    if (this.#packetFaults === undefined)
       warnings.add(`${limitationText}: that needs the runtime namespace and nftables`);
     else if (error !== undefined)
       warnings.add(`on ${nodeName}, ${limitationText}: ${String(error).split('\n')[0]}`);

@@ -13,7 +13,7 @@ import {
   FaultError,
   type LinkSegment,
   linkSegmentOf,
-  type PinnedEnd,
+  type ResolvedSide,
   type PodNetworkFault,
   type PodSet,
 } from '@kubelab/chaos';
@@ -33,15 +33,15 @@ export class SelectedPods {
   hasStartingPod = false;
 
   /**
-   * Throws FaultError if the selector is invalid. `path` is the field path for that error. `pinned` replaces
+   * Throws FaultError if the selector is invalid. `path` is the field path for that error. `pinnedTargets` replaces
    * the selector with fixed pod UIDs or address ranges.
    */
-  constructor(podSet: PodSet, path: string, pinned?: PinnedEnd) {
+  constructor(podSet: PodSet, path: string, pinnedTargets?: ResolvedSide) {
     this.#podSet = podSet;
-    this.#isPinned = pinned !== undefined;
-    if (pinned !== undefined) {
-      const uids = new Set('uids' in pinned ? pinned.uids : []);
-      this.ranges = 'ranges' in pinned ? pinned.ranges.flatMap((range) => parseCidr(range) ?? []) : undefined;
+    this.#isPinned = pinnedTargets !== undefined;
+    if (pinnedTargets !== undefined) {
+      const uids = new Set('uids' in pinnedTargets ? pinnedTargets.uids : []);
+      this.ranges = 'ranges' in pinnedTargets ? pinnedTargets.ranges.flatMap((range) => parseCidr(range) ?? []) : undefined;
       this.#selects = ({ metadata }) => uids.has(metadata.uid ?? '');
       return;
     }

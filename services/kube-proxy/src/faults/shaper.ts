@@ -5,7 +5,7 @@ import type { World } from '@kubelab/world';
 const queueMsMax = 500;
 const segmentBytes = 1_448;
 /** Linux's TCP_RTO_MIN. It doubles with each further loss. */
-const retransmitMs = 200;
+const retransmitTimeoutMs = 200;
 const retransmitsMax = 6;
 
 type ClockAndRandom = Pick<World, 'clock' | 'random'>;
@@ -36,9 +36,9 @@ export class Shaper {
   }
 
   /** Returns a packet's extra delay, or undefined if the queue is full and the packet must be dropped. */
-  packetMs(world: ClockAndRandom, transfer: Transfer): number | undefined {
+  packetDelayMs(world: ClockAndRandom, transfer: Transfer): number | undefined {
     const queuedMs = (this.#freeAtMs.get(keyOf(transfer)) ?? 0) - world.clock.monotonicMs();
-    return queuedMs > queueMsMax ? undefined : this.#queueMs(world, transfer) + this.#randomJitterMs(world);
+    return queuedMs > queueMsMax ? undefined : this.#enqueue(world, transfer) + this.#randomJitterMs(world);
   }
 
   /**
@@ -51,12 +51,12 @@ export class Shaper {
   ): { readonly queueMs: number; readonly randomMs: number } {
     const { lossRate } = this.#segment;
     let randomMs = this.#randomJitterMs(world);
-    let risk = 1 - (1 - lossRate) ** Math.ceil(transfer.bytes / segmentBytes);
-    for (let losses = 0; losses < retransmitsMax && risk > 0 && world.random.next() < risk; losses += 1) {
-      randomMs += retransmitMs * 2 ** losses;
-      risk = lossRate;
+    let lossProbability = 1 - (1 - lossRate) ** Math.ceil(transfer.bytes / segmentBytes);
+    for (let losses = 0; losses < retransmitsMax && lossProbability > 0 && world.random.next() < lossProbability; losses += 1) {
+      randomMs += retransmitTimeoutMs * 2 ** losses;
+      lossProbability = lossRate;
     }
-    return { queueMs: this.#queueMs(world, transfer), randomMs };
+    return { queueMs: this.#enqueue(world, transfer), randomMs };
   }
 
   #randomJitterMs({ random }: ClockAndRandom): number {
@@ -64,7 +64,7 @@ export class Shaper {
     return jitterMs === 0 ? 0 : random.next() * jitterMs;
   }
 
-  #queueMs({ clock }: ClockAndRandom, transfer: Transfer): number {
+  #enqueue({ clock }: ClockAndRandom, transfer: Transfer): number {
     // Adds the transfer to its path's send queue, and returns the time until it has been sent.
     const { bandwidthBytesPerSecond } = this.#segment;
     if (!Number.isFinite(bandwidthBytesPerSecond)) return 0;

@@ -1,5 +1,5 @@
 import type { EndpointSlice, Node, Service } from '@kubelab/api';
-import { type Backend, portEndpoints } from '../rules/endpoints.js';
+import { type Backend, selectPortEndpoints } from '../rules/endpoints.js';
 import { affinityMsOf, type DesiredListener, portName, slicesByService } from '../rules/rules.js';
 import type { PublishedPorts } from './published-ports.js';
 
@@ -26,7 +26,7 @@ export interface ListenersInput {
   readonly services: readonly Service[];
   readonly slices: readonly EndpointSlice[];
   readonly nodes: readonly TargetNode[];
-  readonly published: PublishedPorts;
+  readonly publishedPorts: PublishedPorts;
   readonly host: string;
 }
 
@@ -36,20 +36,20 @@ export interface ListenersInput {
  * over the pods.
  */
 export function buildBalancerListeners(input: ListenersInput): DesiredListener[] {
-  const { host, nodes, published } = input;
+  const { host, nodes, publishedPorts } = input;
   const slices = slicesByService(input.slices);
   return input.services.flatMap((service) => {
     const { metadata, spec } = service;
     return (spec?.ports ?? []).flatMap((port): DesiredListener[] => {
       const { nodePort = 0, protocol = 'TCP' } = port;
-      if (protocol !== 'TCP' || !published.addresses.has(nodePort)) return [];
+      if (protocol !== 'TCP' || !publishedPorts.addresses.has(nodePort)) return [];
       const serviceSlices = slices.get(`${metadata.namespace}/${metadata.name}`) ?? [];
       const isLocal = spec?.externalTrafficPolicy === 'Local';
       const backends: Backend[] = [];
       const preferred: Backend[] = [];
       for (const { name, host: nodeHost } of nodes) {
         const backend = { name, host: nodeHost, port: nodePort };
-        const { cluster, local } = portEndpoints(serviceSlices, port, {
+        const { cluster, local } = selectPortEndpoints(serviceSlices, port, {
           node: { nodeName: name },
           addressType: 'IPv4',
         });

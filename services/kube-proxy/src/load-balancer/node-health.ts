@@ -42,18 +42,18 @@ export class NodeHealth implements BackendHealth {
 
   usable(listener: DesiredListener): DesiredListener {
     const checks = this.#checks;
-    const proxyIs = (health: Health) => (node: TargetNode) => checks.healthOf(proxyCheckName(node.name)) === health;
+    const hasProxyHealth = (health: Health) => (node: TargetNode) => checks.healthOf(proxyCheckName(node.name)) === health;
     // If no node responds, the checks themselves may be broken, for example by an expired certificate, so
     // keep all backends.
-    if (this.#nodes.every(proxyIs('down'))) return listener;
-    const healthyBackends = listener.backends.filter(proxyIs('well'));
-    const preferred = (listener.preferred?.backends ?? [])
-      .filter(proxyIs('well'))
+    if (this.#nodes.every(hasProxyHealth('down'))) return listener;
+    const healthyBackends = listener.backends.filter(hasProxyHealth('well'));
+    const preferredBackends = (listener.preferred?.backends ?? [])
+      .filter(hasProxyHealth('well'))
       .filter(({ name }) => checks.healthOf(name) === 'well');
     return {
       ...listener,
-      backends: healthyBackends.length > 0 ? healthyBackends : listener.backends.filter(proxyIs('slow')),
-      preferred: { backends: preferred },
+      backends: healthyBackends.length > 0 ? healthyBackends : listener.backends.filter(hasProxyHealth('slow')),
+      preferred: { backends: preferredBackends },
     };
   }
 }

@@ -7,7 +7,7 @@ import type { PublishedPorts } from './published-ports.js';
  * Maintains each Service's `kubelab.dev/published` annotation, which lists the Service's addresses on the
  * user's machine. Whenever the annotation changes, a warning Event is recorded for each unpublished port.
  */
-export function publishedPortsController(published: PublishedPorts): ControllerOf<ControllerDependencies & ControllerRun> {
+export function publishedPortsController(publishedPorts: PublishedPorts): ControllerOf<ControllerDependencies & ControllerRun> {
   return {
     name: 'published-ports',
     workers: 1,
@@ -19,7 +19,7 @@ export function publishedPortsController(published: PublishedPorts): ControllerO
         const service = services.get(key);
         if (service === undefined) return undefined;
         const { namespace, name, resourceVersion, annotations } = service.metadata;
-        const { annotation, warnings } = publishStatusOf(service, published);
+        const { annotation, warnings } = publishStatusOf(service, publishedPorts);
         if (annotation === annotations?.[publishedAnnotation]) return undefined;
         // Patch the status subresource, so that this component needs no permission to change a spec.
         const target = { namespace, name, subresource: 'status' };

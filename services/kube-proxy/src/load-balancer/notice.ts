@@ -16,10 +16,10 @@ const labelOf = ({ port, protocol = 'TCP' }: ServicePort) => `${port}/${protocol
 /**
  * Returns the annotation value and the warnings that tell users how to reach a Service from their machine.
  */
-export function publishStatusOf({ spec }: Service, published: PublishedPorts): PublishStatus {
+export function publishStatusOf({ spec }: Service, publishedPorts: PublishedPorts): PublishStatus {
   const ports = (spec?.ports ?? []).filter(({ nodePort = 0 }) => nodePort !== 0);
   const addressOf = ({ protocol = 'TCP', nodePort = 0 }: ServicePort) =>
-    protocol === 'TCP' ? published.addresses.get(nodePort) : undefined;
+    protocol === 'TCP' ? publishedPorts.addresses.get(nodePort) : undefined;
   const entries = ports.map((port) => `${labelOf(port)}=${addressOf(port) ?? 'none'}`);
   return {
     annotation: entries.length === 0 ? undefined : entries.join(', '),
@@ -27,7 +27,7 @@ export function publishStatusOf({ spec }: Service, published: PublishedPorts): P
       .filter((port) => addressOf(port) === undefined)
       .map(
         (port) =>
-          `Port ${labelOf(port)} cannot be reached at 127.0.0.1: ${unpublishedReason(port, published.range)}`,
+          `Port ${labelOf(port)} cannot be reached at 127.0.0.1: ${unpublishedReason(port, publishedPorts.range)}`,
       ),
   };
 }

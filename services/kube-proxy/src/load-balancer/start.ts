@@ -27,7 +27,7 @@ const syncDelayMs = 20;
 
 export interface LoadBalancerConfig extends ComponentConfig {
   readonly apiservers: MaybeLive<readonly Address[]>;
-  readonly published: PublishedPorts;
+  readonly publishedPorts: PublishedPorts;
   readonly nodeNames: MaybeLive<readonly string[]>;
   /** The address at which the load balancer listens for the published ports. */
   readonly host: string;
@@ -39,7 +39,7 @@ export interface LoadBalancerConfig extends ComponentConfig {
  * the last known rules.
  */
 export async function startLoadBalancer(world: World, config: LoadBalancerConfig): Promise<RunningComponent> {
-  const { telemetry, links, tls, published, host } = config;
+  const { telemetry, links, tls, publishedPorts, host } = config;
   const { log, tracer } = telemetry;
   const context = { world, telemetry, links };
   const transport = connectApiserver(context, { addresses: config.apiservers, tls });
@@ -67,12 +67,12 @@ export async function startLoadBalancer(world: World, config: LoadBalancerConfig
   let isReady = false;
   const listenerSync = createListenerController(config.nodeNames, (objects) => {
     health.setNodes(objects.nodes);
-    proxy.apply(buildBalancerListeners({ published, host, ...objects }));
+    proxy.apply(buildBalancerListeners({ publishedPorts, host, ...objects }));
     isReady = true;
   });
   const stopping = new AbortController();
   const controllerBase = { world, log, tracer, client, events };
-  const controllersDone = runControllers([listenerSync, publishedPortsController(published)], controllerBase, stopping.signal);
+  const controllersDone = runControllers([listenerSync, publishedPortsController(publishedPorts)], controllerBase, stopping.signal);
   return {
     address: server.address,
     role: () => 'serving',

@@ -6,7 +6,7 @@ import { isInKernel, type ServiceTableInput, serviceTable } from './service-tabl
 import { TableWriter } from './table-writer.js';
 import { staleFlows } from './udp-flows.js';
 
-const retryMs = 1_000;
+const retryDelayMs = 1_000;
 const commandTimeoutMs = 20_000;
 /** Limit of the conntrack output that is read. An entry has about 150 bytes. */
 const entriesBytesMax = 32 * 2 ** 20;
@@ -35,9 +35,9 @@ export class KernelServices {
   /** The latest input. */
   #latestInput: ServiceTableInput | undefined;
   /** The latest input, or undefined once the kernel has it. */
-  #pending: ServiceTableInput | undefined;
+  #pendingInput: ServiceTableInput | undefined;
   #writing: Promise<void> | undefined;
-  #retry: Timer | undefined;
+  #retryTimer: Timer | undefined;
   #stopped = false;
   #lastError = '';
   /** The endpoints of each port of a Service in the kernel. */
@@ -61,7 +61,7 @@ export class KernelServices {
    */
   apply(input: ServiceTableInput): Promise<void> {
     this.#latestInput = { ...input, listeners: input.listeners.filter(isInKernel) };
-    this.#pending = this.#latestInput;
+    this.#pendingInput = this.#latestInput;
     this.#writing ??= this.#writeAll().finally(() => {
       this.#writing = undefined;
     });
@@ -71,12 +71,12 @@ export class KernelServices {
   /** Waits for a change that is in progress. */
   async stop(): Promise<void> {
     this.#stopped = true;
-    this.#retry?.cancel();
+    this.#retryTimer?.cancel();
     await this.#writing;
   }
 
   async #writeAll(): Promise<void> {
-    for (let nextInput = this.#pending; nextInput !== undefined && !this.#stopped; nextInput = this.#pending) {
+    for (let nextInput = this.#pendingInput; nextInput !== undefined && !this.#stopped; nextInput = this.#pendingInput) {
       try {
         await this.#table.write(serviceTable(nextInput));
         this.#lastError = '';
@@ -84,7 +84,7 @@ export class KernelServices {
         this.#logAndRetry(error);
         return;
       }
-      if (this.#pending === nextInput) this.#pending = undefined;
+      if (this.#pendingInput === nextInput) this.#pendingInput = undefined;
       this.#reportChanges(nextInput);
       await this.#clearStaleFlows(nextInput);
     }
@@ -112,10 +112,10 @@ export class KernelServices {
         'the rules of Services could not be changed; they stay, and the change is retried',
       );
     this.#lastError = text;
-    this.#retry?.cancel();
-    this.#retry = world.timers.setTimeout(() => {
-      if (this.#pending !== undefined) void this.apply(this.#pending);
-    }, retryMs);
+    this.#retryTimer?.cancel();
+    this.#retryTimer = world.timers.setTimeout(() => {
+      if (this.#pendingInput !== undefined) void this.apply(this.#pendingInput);
+    }, retryDelayMs);
   }
 
   /** Removes the conntrack entries for UDP endpoints that no longer serve. */

@@ -49,7 +49,7 @@ export class NodeServices {
   }
 
   /** Returns the listeners that the kernel cannot serve, and that are left to the userspace proxy. */
-  remaining(listeners: readonly DesiredListener[]): DesiredListener[] {
+  userspaceListeners(listeners: readonly DesiredListener[]): DesiredListener[] {
     const versions = [...this.#tablesByNodeIp.keys()].map(isIP);
     return listeners.filter((listener) => !isInKernel(listener) || !versions.includes(isIP(listener.host)));
   }

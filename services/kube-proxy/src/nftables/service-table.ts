@@ -188,10 +188,10 @@ function withPinnedHandshakes(table: NftTable, { ip }: Family): NftTable {
   });
   const translated = `ct state new ct status dnat ${ip} saddr @own-pods meta mark and ${masqueradeMark} == 0`;
   const recordSynRule = `add @syn-hosts { ${syn} : ${ip} daddr } add @syn-ports { ${syn} : tcp dport }`;
-  const repeat = `meta l4proto tcp dnat to ${syn} map @syn-hosts : ${syn} map @syn-ports`;
+  const repeatSynRule = `meta l4proto tcp dnat to ${syn} map @syn-hosts : ${syn} map @syn-ports`;
   return {
     sets: new Map([...table.sets, ['syn-hosts', mapTo(`${ip} daddr`)], ['syn-ports', mapTo('tcp dport')]]),
-    chains: new Map([...table.chains, ['repeat-syn', [repeat]], ['record-syn', [`${translated} ${recordSynRule}`]]]),
+    chains: new Map([...table.chains, ['repeat-syn', [repeatSynRule]], ['record-syn', [`${translated} ${recordSynRule}`]]]),
     hooks: new Map([
       ...table.hooks,
       ['repeat-syn', 'type nat hook prerouting priority -101; policy accept;'],

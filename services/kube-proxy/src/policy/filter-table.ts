@@ -233,10 +233,10 @@ function perTargetPortMatches({ index, family, pod, rule, name, sets }: RuleInpu
       for (const number of resolveNamedPort(index.factsOf(peerPod), entry)) addTarget(peerPod, entry.protocol, number);
   for (const server of servers)
     for (const { protocol, port, policyPort } of isPeer(server.pod) ? server.ports : []) {
-      const requested = { protocol, port: policyPort };
+      const requestedPort = { protocol, port: policyPort };
       if (
         ports === undefined ||
-        ports.some((allowed) => includesPort(allowed, index.factsOf(server.pod), requested))
+        ports.some((allowed) => includesPort(allowed, index.factsOf(server.pod), requestedPort))
       )
         addTarget(server.pod, protocol, port);
     }

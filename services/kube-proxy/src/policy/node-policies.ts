@@ -6,7 +6,7 @@ import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { type NodeAddresses, nodeHosts } from '../node-hosts.js';
 import { PacketFilter } from './packet-filter.js';
-import { type Permits, verdictOn } from './permits.js';
+import { type PolicyCheck, verdictOn } from './permits.js';
 import { SocketOwners } from './socket-owners.adapter.js';
 
 export interface NodePoliciesOptions {
@@ -29,7 +29,7 @@ export class NodePolicies {
   readonly #policyFeed: PolicyFeed;
   readonly #packetFilter: PacketFilter;
   /** Checks a proxied connection against the policies. */
-  readonly permits: Permits;
+  readonly permits: PolicyCheck;
   /** False until the initial list of policies has loaded. Until then, no connection should be accepted. */
   isSynced = false;
 

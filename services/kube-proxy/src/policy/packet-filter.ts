@@ -19,7 +19,7 @@ const syncDelayMs = 20;
  * The next sync waits this many times as long as the last rule calculation took, to limit CPU use.
  */
 const pauseFactor = 4;
-const retryMs = 1_000;
+const retryDelayMs = 1_000;
 
 export interface PacketFilterOptions {
   readonly world: World;
@@ -81,18 +81,18 @@ export class PacketFilter {
     this.#calculationMs = 0;
     try {
       for (const { table, podCidr: range } of this.#tables)
-        await table.write(index === undefined ? undefined : this.#rules(index, range));
+        await table.write(index === undefined ? undefined : this.#buildTable(index, range));
       this.#lastError = '';
     } catch (error) {
       const text = String(error);
       if (text !== this.#lastError)
         log.error({ error }, 'the packet filter could not be changed; it is retried');
       this.#lastError = text;
-      this.soon(retryMs);
+      this.soon(retryDelayMs);
     }
   }
 
-  #rules(index: PolicyIndex, podCidr: string): NftTable {
+  #buildTable(index: PolicyIndex, podCidr: string): NftTable {
     const { world, policies, nodeName, checksOtherNodes } = this.#options;
     const nodes = policies
       .nodes()

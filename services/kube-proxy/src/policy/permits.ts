@@ -15,7 +15,7 @@ export interface ProxiedConnection {
  * Decides whether NetworkPolicies allow the proxy to forward a connection. It calls `connection` only if
  * there are policies, because reading the addresses costs system calls. It writes the verdict to `trace`.
  */
-export type Permits = (
+export type PolicyCheck = (
   connection: () => ProxiedConnection,
   trace?: { policy: string | undefined },
 ) => boolean;
@@ -23,7 +23,7 @@ export type Permits = (
 /** How to identify a client that connects from a local address of this machine instead of a pod IP. */
 export interface LocalClients {
   /** Finds the pod whose process owns the client socket. */
-  readonly socketOwners?: Pick<SocketOwners, 'podAddress'>;
+  readonly socketOwners?: Pick<SocketOwners, 'findPodAddress'>;
   /**
    * This node's addresses. Set only if every local process belongs to this node, which requires pod network
    * namespaces and one node per machine.
@@ -54,7 +54,7 @@ export function verdictOn(
   // Look up the client's process only if the result can change the verdict.
   const isIsolated = 'pod' in target.to && index.selecting(target.to.pod, 'ingress').length > 0;
   if (!isIsolated && !index.isolatesEgress) return undefined;
-  const address = socketOwners?.podAddress({ client, service, protocol });
+  const address = socketOwners?.findPodAddress({ client, service, protocol });
   const pod = address === undefined ? undefined : index.partyAt(address);
   return pod === undefined || 'address' in pod ? undefined : allowed(index, { from: pod, ...target });
 }

@@ -20,7 +20,7 @@ export interface SocketEnds {
  */
 const searchesPerSecondMax = 50;
 /** The number of recent client processes that are checked first. */
-const recentMax = 16;
+const recentPidsMax = 16;
 /** Limit of links that are read at once. */
 const symlinkBatchSize = 64;
 
@@ -60,7 +60,7 @@ export class SocketOwners {
    * Returns the POD_IP environment variable of the process that owns the client's socket. Returns undefined
    * if the process is not found or does not belong to a pod.
    */
-  podAddress(connection: SocketEnds): string | undefined {
+  findPodAddress(connection: SocketEnds): string | undefined {
     const search = this.#search(connection);
     let step = search.next();
     while (!step.done) {
@@ -70,8 +70,8 @@ export class SocketOwners {
     return step.value;
   }
 
-  /** Like `podAddress`, but does not block the event loop. */
-  async podAddressAsync(connection: SocketEnds): Promise<string | undefined> {
+  /** Like `findPodAddress`, but does not block the event loop. */
+  async findPodAddressAsync(connection: SocketEnds): Promise<string | undefined> {
     const search = this.#search(connection);
     let step = search.next();
     while (!step.done) {
@@ -93,7 +93,7 @@ export class SocketOwners {
     if (pid === undefined) return undefined;
     this.#recentPids = [pid, ...this.#recentPids.filter((recentPid) => recentPid !== pid)].slice(
       0,
-      recentMax,
+      recentPidsMax,
     );
     const [environment = ''] = yield ['file', `/proc/${pid}/environ`];
     const variables = environment.split('\0');
@@ -101,8 +101,8 @@ export class SocketOwners {
   }
 
   *#ownerPidOf(socket: string): Search {
-    const recent = yield* findOwnerPid(this.#recentPids, socket);
-    if (recent !== undefined) return recent;
+    const recentOwner = yield* findOwnerPid(this.#recentPids, socket);
+    if (recentOwner !== undefined) return recentOwner;
     const procEntries = yield ['folder', '/proc'];
     // The newest processes come first, because a command that was just started is the most likely client.
     const pids = procEntries.filter((name) => /^\d+$/.test(name)).sort((a, b) => Number(b) - Number(a));

@@ -1,5 +1,5 @@
 import type { World } from '@kubelab/world';
-import { backendsFor, preferredFor } from '../rules/choice.js';
+import { backendsFor, preferredBackendsFor } from '../rules/choice.js';
 import type { Backend } from '../rules/endpoints.js';
 import type { DesiredListener } from '../rules/rules.js';
 
@@ -30,8 +30,8 @@ export class Balancer {
   choose(listener: DesiredListener, { client, nowMs, refusedBackends }: ChoiceInput): Backend | undefined {
     if (this.#random !== undefined && refusedBackends.length > 0) return undefined;
     const isRefused = (backend: Backend) => refusedBackends.some((other) => keyOf(other) === keyOf(backend));
-    const preferred = preferredFor(listener, client);
-    const backends = preferred.every(isRefused) ? backendsFor(listener, client) : preferred;
+    const preferredBackends = preferredBackendsFor(listener, client);
+    const backends = preferredBackends.every(isRefused) ? backendsFor(listener, client) : preferredBackends;
     const affinity = listener.affinityMs === undefined ? undefined : this.#affinityByClient.get(client);
     if (affinity !== undefined && affinity.untilMs > nowMs) {
       const backend = backends.find((candidate) => keyOf(candidate) === affinity.backend);
@@ -40,7 +40,7 @@ export class Balancer {
     if (this.#random !== undefined && backends.length > 0) {
       const backend = backends[this.#random.int(backends.length)];
       // Session affinity also binds a client to an endpoint that refuses it.
-      if (backend !== undefined) this.remember(listener, client, backend, nowMs);
+      if (backend !== undefined) this.recordAffinity(listener, client, backend, nowMs);
       return backend;
     }
     let fallback: Backend | undefined;
@@ -64,8 +64,8 @@ export class Balancer {
    */
   avoidsFailure(listener: DesiredListener, client: string, nowMs: number): boolean {
     if (this.#downUntilMs.size === 0 || this.#affinityByClient.has(client)) return false;
-    const preferred = preferredFor(listener, client);
-    const backends = preferred.length > 0 ? preferred : backendsFor(listener, client);
+    const preferredBackends = preferredBackendsFor(listener, client);
+    const backends = preferredBackends.length > 0 ? preferredBackends : backendsFor(listener, client);
     this.#plainRoundRobinIndex += 1;
     const backend = backends[this.#plainRoundRobinIndex % backends.length];
     return backend !== undefined && this.#isDown(backend, nowMs);
@@ -83,11 +83,11 @@ export class Balancer {
 
   markConnected(listener: DesiredListener, client: string, backend: Backend, nowMs: number): void {
     if (this.#downUntilMs.size > 0) this.#downUntilMs.delete(keyOf(backend));
-    this.remember(listener, client, backend, nowMs);
+    this.recordAffinity(listener, client, backend, nowMs);
   }
 
   /** With session affinity, the client's next connections go to `backend` too. */
-  remember(listener: DesiredListener, client: string, backend: Backend, nowMs: number): void {
+  recordAffinity(listener: DesiredListener, client: string, backend: Backend, nowMs: number): void {
     if (listener.affinityMs === undefined) return;
     // Reinserts the entry at the end, because a Map keeps the order of insertion.
     this.#affinityByClient.delete(client);

@@ -36,7 +36,7 @@ export class Binding {
   readonly firstAttempt: Promise<void>;
   readonly #options: BindingOptions;
   readonly #unwatch: (() => void) | undefined;
-  #retry: Timer | undefined;
+  #retryTimer: Timer | undefined;
   #waitMs = firstRetryMs;
   #trying = false;
   #isBound = false;
@@ -59,7 +59,7 @@ export class Binding {
 
   close(): void {
     this.#isClosed = true;
-    this.#retry?.cancel();
+    this.#retryTimer?.cancel();
     this.#unwatch?.();
   }
 
@@ -67,7 +67,7 @@ export class Binding {
     if (this.#isBound || this.#trying || this.#isClosed) return;
     const { world, log, address, service, listen } = this.#options;
     this.#trying = true;
-    this.#retry?.cancel();
+    this.#retryTimer?.cancel();
     try {
       await listen();
       this.#isBound = true;
@@ -77,7 +77,7 @@ export class Binding {
     } catch (error) {
       if (this.#isClosed) return;
       this.#reportError(error as NodeJS.ErrnoException);
-      this.#retry = world.timers.setTimeout(() => void this.#tryListen(), this.#nextWaitMs());
+      this.#retryTimer = world.timers.setTimeout(() => void this.#tryListen(), this.#nextWaitMs());
     } finally {
       this.#trying = false;
     }

@@ -11,14 +11,14 @@ export function withRetryMetric(
   counter: ConnectionCounter,
   metrics: Metrics,
 ): Pick<ConnectionCounter, 'add'> {
-  const retried = metrics.counter(
+  const retryCounter = metrics.counter(
     'kubelab_proxy_retried_connections_total',
     'Connections that succeeded only because the proxy avoided a failing endpoint. Kubernetes fails them.',
     ['service'],
   );
   return {
     add: (port, outcome, openedMs) => {
-      if (outcome === 'retried') retried.add({ service: port.replace(/:.*/, '') });
+      if (outcome === 'retried') retryCounter.add({ service: port.replace(/:.*/, '') });
       counter.add(port, outcome, openedMs);
     },
   };

@@ -2,7 +2,7 @@ import type { Telemetry } from '@kubelab/telemetry';
 import { ConnectionCounter, type HopRecorder } from '@kubelab/telemetry/connections';
 import type { Address, World } from '@kubelab/world';
 import { lowestAllowedPort } from '@kubelab/world/low-ports';
-import type { Permits } from '../policy/permits.js';
+import type { PolicyCheck } from '../policy/permits.js';
 import type { ProxySpans } from '../proxy-spans.js';
 import { withFallbackPorts } from '../rules/fallback-ports.js';
 import type { HealthCheck } from '../rules/health-checks.js';
@@ -21,7 +21,7 @@ export interface DataPlaneOptions {
   readonly telemetry: Telemetry;
   readonly spans: ProxySpans;
   readonly hops: HopRecorder;
-  readonly permits: Permits;
+  readonly permits: PolicyCheck;
   readonly openLink: OpenLink;
   /** The hosts at which the healthCheckNodePorts of Services respond, one of each IP family. */
   readonly healthHosts: readonly string[];
@@ -32,7 +32,7 @@ export interface DataPlaneOptions {
 }
 
 /** The part of `DataPlane` that kube-proxy depends on, so that a simulation can replace the real sockets. */
-export type ServicePlane = Pick<DataPlane, 'reportsShared' | 'apply' | 'stop'> &
+export type ServicePlane = Pick<DataPlane, 'reportsSharedProblems' | 'apply' | 'stop'> &
   Partial<Pick<DataPlane, 'hostsInUse' | 'linksChanged'>>;
 
 /** The userspace data plane of a node: its TCP proxy, UDP proxy and health check servers. */
@@ -65,7 +65,7 @@ export class DataPlane {
    * True for exactly one of the kube-proxies that share addresses. That kube-proxy reports the problems that
    * affect all of them, to avoid duplicates.
    */
-  get reportsShared(): boolean {
+  get reportsSharedProblems(): boolean {
     return this.#neighbours?.isHub ?? true;
   }
 
@@ -79,7 +79,7 @@ export class DataPlane {
     applyKernelRules?: () => Promise<void>,
   ): void {
     for (const server of this.#healthServers) server.apply(healthChecks);
-    this.#spans.rules(() => {
+    this.#spans.traceRuleUpdate(() => {
       const tcp = listeners.filter(({ protocol }) => protocol !== 'UDP');
       this.#tcp.apply(this.#needsFallbackPorts ? withFallbackPorts(tcp) : tcp);
       this.#udp.apply(listeners.filter(({ protocol }) => protocol === 'UDP'));

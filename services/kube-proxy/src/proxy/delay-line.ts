@@ -67,7 +67,7 @@ export class DelayLine implements StreamReader {
   /** Resets the connection and returns true if a reset fault affects this direction. */
   #applyResetFault(): boolean {
     const { link, way, from, onError } = this.#options;
-    if (!link.resets(way)) return false;
+    if (!link.shouldReset(way)) return false;
     this.close();
     from.reset();
     onError();

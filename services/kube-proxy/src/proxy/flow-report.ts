@@ -33,20 +33,20 @@ export class FlowReport {
   }
 
   /** Called when a partition has dropped a datagram or its response. */
-  partitioned(): void {
+  onPartitioned(): void {
     if (this.backend !== undefined) this.trace?.tried(this.backend, 'partitioned');
     this.settle('failed');
   }
 
   /** Reports the outcome. Later calls are ignored. */
-  settle(outcome: CountedOutcome, remark = ''): void {
+  settle(outcome: CountedOutcome, reason = ''): void {
     if (this.#onSettled === undefined) return;
     this.#timer.cancel();
     this.#onSettled(outcome === 'succeeded' && this.isRetried ? 'retried' : outcome);
     this.#onSettled = undefined;
     if (outcome === 'succeeded' && this.backend !== undefined) {
       this.trace?.tried(this.backend, 'connected');
-      this.trace?.end('ok', remark);
+      this.trace?.end('ok', reason);
     } else this.trace?.giveUp();
     this.trace = undefined;
   }

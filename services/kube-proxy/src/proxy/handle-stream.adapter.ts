@@ -21,7 +21,7 @@ export class HandleStream implements TcpStream {
   readonly #handle: TcpHandle;
   #reader = noopReader;
   #buffer: ReadBuffer | undefined;
-  #remote: SocketAddress | undefined;
+  #cachedRemoteAddress: SocketAddress | undefined;
   #isPaused = false;
   /** Nothing more can be read. */
   #isReadClosed = false;
@@ -56,8 +56,8 @@ export class HandleStream implements TcpStream {
   }
 
   remoteAddress(): SocketAddress {
-    this.#remote ??= this.#readAddress('getpeername');
-    return this.#remote;
+    this.#cachedRemoteAddress ??= this.#readAddress('getpeername');
+    return this.#cachedRemoteAddress;
   }
 
   localAddress(): SocketAddress {

@@ -17,7 +17,7 @@ export interface Link {
    */
   scheduleChunk(way: TrafficDirection, bytes: number): () => number;
   /** Whether data in this direction resets the connection. */
-  resets(way: TrafficDirection): boolean;
+  shouldReset(way: TrafficDirection): boolean;
   /** Calls `send` immediately, later or never. Returns false if a partition drops the datagram. */
   forwardDatagram(way: TrafficDirection, bytes: number, send: () => void): boolean;
   /**

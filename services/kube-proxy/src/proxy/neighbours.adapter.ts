@@ -21,8 +21,8 @@ export class LocalNeighbours implements Neighbours {
   /** On the hub, the connections to all other kube-proxies. Otherwise, the connection to the hub. */
   readonly #peers = new Set<Socket>();
   #server: Server | undefined;
-  #pending: Timer | undefined;
-  #retry: Timer | undefined;
+  #debounceTimer: Timer | undefined;
+  #retryTimer: Timer | undefined;
   #isClosed = false;
 
   constructor(world: World, address: Address) {
@@ -47,8 +47,8 @@ export class LocalNeighbours implements Neighbours {
 
   close(): void {
     this.#isClosed = true;
-    this.#pending?.cancel();
-    this.#retry?.cancel();
+    this.#debounceTimer?.cancel();
+    this.#retryTimer?.cancel();
     this.#server?.close();
     for (const peer of this.#peers) peer.destroy();
   }
@@ -76,7 +76,7 @@ export class LocalNeighbours implements Neighbours {
     });
     this.#addPeer(peer, () => {
       if (wasConnected) this.#listen();
-      else this.#retry = this.#world.timers.setTimeout(() => this.#listen(), retryMs);
+      else this.#retryTimer = this.#world.timers.setTimeout(() => this.#listen(), retryMs);
     });
   }
 
@@ -100,8 +100,8 @@ export class LocalNeighbours implements Neighbours {
   }
 
   #notifyWatchers(): void {
-    this.#pending ??= this.#world.timers.setTimeout(() => {
-      this.#pending = undefined;
+    this.#debounceTimer ??= this.#world.timers.setTimeout(() => {
+      this.#debounceTimer = undefined;
       for (const watcher of [...this.#watchers]) watcher();
     }, debounceMs);
   }

@@ -15,7 +15,7 @@ import type { TcpStream } from './tcp-stream.js';
 const checkIntervalMs = 250;
 const connectionsPerCheck = 256;
 /** Only this many connections, the oldest, are probed. Injected faults still apply to all. */
-const probedMax = 2_048;
+const probedConnectionsMax = 2_048;
 const retryMs = 10_000;
 /** About the time after which Linux gives up on unacknowledged data (`tcp_retries2`). */
 const giveUpMs = 15 * 60_000;
@@ -50,7 +50,7 @@ class Side {
     return this.#lookupRequest;
   }
 
-  probe(isOn: boolean): void {
+  setProbing(isOn: boolean): void {
     if (isOn !== this.#isProbing) this.stream.setKeepAlive(isOn);
     this.#isProbing = isOn;
   }
@@ -139,7 +139,7 @@ export class SilenceMirror {
       side.mode = mode;
       if (mode !== 'muted') continue;
       // Stop keepalives, which would show the peer that this socket is still reachable.
-      side.probe(false);
+      side.setProbing(false);
       side.peer.onMuted();
     }
   }
@@ -158,18 +158,18 @@ export class SilenceMirror {
   async #check(): Promise<void> {
     const longLivedEntries = [...this.#entries.values()].filter(({ isLongLived }) => isLongLived);
     for (const entry of this.#entries.values()) entry.isLongLived = true;
-    if (longLivedEntries.splice(probedMax).length > 0)
-      this.#warn(new Error(`over ${probedMax} connections are open`));
-    const probed = longLivedEntries.flatMap(({ sides }) => sides).filter(({ mode }) => mode !== 'muted');
+    if (longLivedEntries.splice(probedConnectionsMax).length > 0)
+      this.#warn(new Error(`over ${probedConnectionsMax} connections are open`));
+    const probedSides = longLivedEntries.flatMap(({ sides }) => sides).filter(({ mode }) => mode !== 'muted');
     let delayMs = checkIntervalMs * (1 + Math.floor(longLivedEntries.length / connectionsPerCheck));
     try {
-      if (probed.length > 0) await this.#readSocketStates(probed);
+      if (probedSides.length > 0) await this.#readSocketStates(probedSides);
     } catch (error) {
       this.#warn(error);
       delayMs = retryMs;
       // Without readings a recovery would go unnoticed, so no socket may stay muted.
-      for (const side of probed) {
-        side.probe(false);
+      for (const side of probedSides) {
+        side.setProbing(false);
         side.peer.update(undefined);
       }
     }
@@ -188,7 +188,7 @@ export class SilenceMirror {
       if (side.mode === 'muted') continue;
       side.peer.update(sockets[index]);
       side.hasPeerClosed = sockets[index] === undefined || sockets[index].hasPeerClosed === true;
-      side.probe(sockets[index] !== undefined);
+      side.setProbing(sockets[index] !== undefined);
     }
   }
 

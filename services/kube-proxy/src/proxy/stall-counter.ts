@@ -3,7 +3,7 @@ import { recordObservation } from '@kubelab/telemetry/connections';
 import type { Timer, Timers } from '@kubelab/world';
 import type { Backend } from '../rules/endpoints.js';
 
-const periodMs = 1_000;
+const flushIntervalMs = 1_000;
 
 interface Stalls {
   readonly fromMs: number;
@@ -34,7 +34,7 @@ export class StallCounter {
     stalls.toMs = nowMs;
     stalls.hosts.add(host);
     this.#stallsByPort.set(port, stalls);
-    this.#timer ??= this.#timers.setTimeout(() => this.flush(), periodMs);
+    this.#timer ??= this.#timers.setTimeout(() => this.flush(), flushIntervalMs);
   };
 
   flush(): void {

@@ -58,7 +58,7 @@ export interface TcpConnectionOptions {
   readonly onClosed: (connection: TcpConnection) => void;
 }
 
-export function proxiedConnection(client: TcpStream, backend: Backend): ProxiedConnection {
+export function describeConnection(client: TcpStream, backend: Backend): ProxiedConnection {
   return { client: client.remoteAddress(), service: client.localAddress(), backend, protocol: 'TCP' };
 }
 
@@ -103,7 +103,7 @@ export class TcpConnection implements MonitoredConnection {
       return;
     }
     this.#target = target;
-    this.#describeConnection = () => proxiedConnection(client, target);
+    this.#describeConnection = () => describeConnection(client, target);
     this.#link = undefined;
     const link = this.getLink();
     if (link === undefined) this.#connect(target);
@@ -123,7 +123,7 @@ export class TcpConnection implements MonitoredConnection {
   setStall(cause: StallCause | undefined): void {
     const target = this.#target;
     if (cause === undefined || target === undefined) {
-      this.trace?.resumed();
+      this.trace?.markResumed();
       return;
     }
     const reasons = {
@@ -187,21 +187,21 @@ export class TcpConnection implements MonitoredConnection {
   #relay(backend: TcpStream, target: Backend): void {
     const client = this.#client;
     const onFirstByte = this.#options.onConnected(client, target);
-    const requested = (): void => {
+    const onRequest = (): void => {
       this.#onResponse = this.#options.awaitsResponse?.(target);
     };
-    const responded = (): void => {
+    const onResponse = (): void => {
       onFirstByte?.();
       this.#endResponseWait(true);
     };
     const isRetried = this.#refusedBackends.length > 0 || this.#options.avoidedFailure?.(client) === true;
     const success = isRetried ? 'retried' : 'succeeded';
     // Under a reset fault, the connection is reset before it has carried a request and a response.
-    const willBeReset = this.#link?.resets('toBackend') || this.#link?.resets('toClient');
+    const willBeReset = this.#link?.shouldReset('toBackend') || this.#link?.shouldReset('toClient');
     this.#options.settled(willBeReset ? 'failed' : success, this.#openedAtMs);
     this.#options.mirror?.add(this, backend);
-    const toClient = new Pipe(this, { way: 'toClient', from: backend, to: client, onFirstBytes: responded });
-    const toBackend = new Pipe(this, { way: 'toBackend', from: client, to: backend, onFirstBytes: requested });
+    const toClient = new Pipe(this, { way: 'toClient', from: backend, to: client, onFirstBytes: onResponse });
+    const toBackend = new Pipe(this, { way: 'toBackend', from: client, to: backend, onFirstBytes: onRequest });
     this.#pipes = [toClient, toBackend];
     this.#afterClientLookup(() => {
       backend.start(toClient);

@@ -7,7 +7,7 @@ import {
   socketText,
 } from '@kubelab/telemetry/connections';
 import type { World } from '@kubelab/world';
-import type { Permits } from '../policy/permits.js';
+import type { PolicyCheck } from '../policy/permits.js';
 import type { ProxySpans } from '../proxy-spans.js';
 import { hasBackends } from '../rules/choice.js';
 import type { Backend } from '../rules/endpoints.js';
@@ -19,7 +19,7 @@ import type { OpenLink } from './link.js';
 import { requireListeningBackend } from './listening.adapter.js';
 import type { Neighbours } from './neighbours.js';
 import type { SilenceMirror } from './silence-mirror.adapter.js';
-import { proxiedConnection, TcpConnection, type TcpConnectionOptions } from './tcp-connection.js';
+import { describeConnection, TcpConnection, type TcpConnectionOptions } from './tcp-connection.js';
 import type { TcpStream } from './tcp-stream.js';
 import { acceptStreams, connectStream } from './tcp-streams.adapter.js';
 
@@ -42,7 +42,7 @@ export interface TcpProxyOptions {
   readonly telemetry: Telemetry;
   readonly spans?: ProxySpans | undefined;
   /** Checks NetworkPolicies. By default, every connection is allowed. */
-  readonly permits?: Permits;
+  readonly permits?: PolicyCheck;
   /** Applies injected pod network faults. By default, there are none. */
   readonly openLink?: OpenLink;
   readonly neighbours?: Neighbours | undefined;
@@ -290,7 +290,7 @@ class ProxyListener {
   }
 
   #isPermitted(client: TcpStream, backend: Backend, trace: HopTrace | undefined): boolean {
-    const isPermitted = this.#options.permits?.(() => proxiedConnection(client, backend), trace) ?? true;
+    const isPermitted = this.#options.permits?.(() => describeConnection(client, backend), trace) ?? true;
     if (!isPermitted) trace?.tried(backend, 'denied');
     return isPermitted;
   }

@@ -85,7 +85,7 @@ export class UdpFlow {
     this.#lastActiveAtMs = nowMs;
     this.#isStream ||= nowMs - this.#startedAtMs > streamAfterMs;
     this.#options.report?.trace?.countBytes('sent', data.byteLength);
-    this.#retain(data, nowMs);
+    this.#keepForResend(data, nowMs);
     if (this.#isConnected) this.#transmit(data);
     else if (this.#socket === undefined) this.#connect();
   }
@@ -151,7 +151,7 @@ export class UdpFlow {
   #sendThroughLink(way: TrafficDirection, data: Uint8Array, send: () => void): void {
     if (this.#backend !== undefined) this.#link ??= this.#options.openLink?.(this.client, this.#backend);
     if (this.#link === undefined) send();
-    else if (!this.#link.forwardDatagram(way, data.byteLength, send)) this.#options.report?.partitioned();
+    else if (!this.#link.forwardDatagram(way, data.byteLength, send)) this.#options.report?.onPartitioned();
   }
 
   #transmit(data: Uint8Array): void {
@@ -183,7 +183,7 @@ export class UdpFlow {
     this.#connect();
   }
 
-  #retain(data: Uint8Array, atMs: number): void {
+  #keepForResend(data: Uint8Array, atMs: number): void {
     // No size limit applies before the socket is connected, because the buffered datagrams have not been sent
     // yet.
     if (this.#isConnected && data.byteLength > pendingDatagramBytesMax) return;

@@ -2,7 +2,7 @@ import { createSocket, type Socket } from 'node:dgram';
 import type { Telemetry } from '@kubelab/telemetry';
 import { type ConnectionCounter, type HopRecorder, socketText } from '@kubelab/telemetry/connections';
 import type { World } from '@kubelab/world';
-import type { Permits } from '../policy/permits.js';
+import type { PolicyCheck } from '../policy/permits.js';
 import type { ProxySpans } from '../proxy-spans.js';
 import { hasBackends } from '../rules/choice.js';
 import type { Backend } from '../rules/endpoints.js';
@@ -23,7 +23,7 @@ export interface UdpProxyOptions {
   readonly telemetry: Telemetry;
   readonly spans?: ProxySpans | undefined;
   /** Checks NetworkPolicies. By default, every flow is allowed. */
-  readonly permits?: Permits;
+  readonly permits?: PolicyCheck;
   /** Applies injected pod network faults. By default, there are none. */
   readonly openLink?: OpenLink;
   readonly neighbours?: Neighbours | undefined;
@@ -204,7 +204,7 @@ class UdpListener {
       report.backend = backend;
       report.isRetried = lastRefused !== undefined || this.#balancer.avoidsFailure(this.#spec, address, nowMs);
     }
-    this.#balancer.remember(this.#spec, address, backend, nowMs);
+    this.#balancer.recordAffinity(this.#spec, address, backend, nowMs);
     return backend;
   }
 }

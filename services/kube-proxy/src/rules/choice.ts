@@ -14,7 +14,7 @@ export function backendsFor(listener: DesiredListener, client: string): readonly
 }
 
 /** Returns the backends that the proxy tries first for this client. */
-export function preferredFor({ preferred }: DesiredListener, client: string): readonly Backend[] {
+export function preferredBackendsFor({ preferred }: DesiredListener, client: string): readonly Backend[] {
   if (preferred === undefined) return [];
   return preferred.sources === undefined || isWithin(preferred.sources, client) ? preferred.backends : [];
 }

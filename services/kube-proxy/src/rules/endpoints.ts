@@ -43,7 +43,7 @@ export type AddressType = 'IPv4' | 'IPv6';
  * Selects endpoints like CategorizeEndpoints in Kubernetes' pkg/proxy/topology.go. Terminating endpoints that
  * still serve are used only where none is ready (KEP-1669).
  */
-export function portEndpoints(
+export function selectPortEndpoints(
   slices: readonly EndpointSlice[],
   port: ServicePort,
   { node, addressType }: { readonly node: NodeTopology; readonly addressType: AddressType },

@@ -13,7 +13,7 @@ import {
   type Backend,
   type NodeTopology,
   type PortEndpoints,
-  portEndpoints,
+  selectPortEndpoints,
 } from './endpoints.js';
 import { type ClientTopology, hasHints, hasLocalTrafficPolicy } from './places.js';
 
@@ -187,7 +187,7 @@ function createEndpointLookup(slices: readonly EndpointSlice[], port: ServicePor
   const cache = new Map<string, PortEndpoints>();
   return (node: NodeTopology, addressType: AddressType): PortEndpoints => {
     const key = `${addressType} ${node.nodeName}`;
-    const endpoints = cache.get(key) ?? portEndpoints(slices, port, { node, addressType });
+    const endpoints = cache.get(key) ?? selectPortEndpoints(slices, port, { node, addressType });
     cache.set(key, endpoints);
     return endpoints;
   };

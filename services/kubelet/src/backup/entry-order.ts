@@ -21,13 +21,13 @@ export class EntryOrder {
   take(entry: TarEntry): TarEntry[] {
     const { path, type, target } = entry;
     const isRoot = this.#openFolders.length === 0 && path === this.#volume && type === 'directory';
-    const parent = this.#openFolders.findLastIndex((folder) => folder.path === posix.dirname(path));
-    if (!isRoot && parent < 0)
+    const parentIndex = this.#openFolders.findLastIndex((folder) => folder.path === posix.dirname(path));
+    if (!isRoot && parentIndex < 0)
       throw new TarError(`${quoteTarName(path)} is not in a folder of ${this.#volume}`);
     if (type === 'device' || type === 'fifo') throw new TarError(`${quoteTarName(path)} is a ${type}`);
     if (type === 'link' && !target.startsWith(`${this.#volume}/`))
       throw new TarError(`${quoteTarName(path)} is a hard link to a file outside of its volume`);
-    const completedFolders = this.#openFolders.splice(parent + 1).reverse();
+    const completedFolders = this.#openFolders.splice(parentIndex + 1).reverse();
     if (type === 'directory') this.#openFolders.push(entry);
     return completedFolders;
   }

@@ -23,15 +23,15 @@ export function volumeFolders(roots: VolumeRoots): VolumeFolders {
       root,
       folder: pathWithPrefix(''),
       staged: pathWithPrefix('.staged-'),
-      replaced: pathWithPrefix('.replaced-'),
+      replacedFolder: pathWithPrefix('.replaced-'),
     };
   };
   return {
     read: async function* (volume, recordedPath) {
       const { folder } = pathsOf(volume);
       // If the folder is a symbolic link, follow it, as pods do.
-      const real = await realpathIfExists(folder);
-      if (real !== undefined) yield* packFolder(real, volume);
+      const realPath = await realpathIfExists(folder);
+      if (realPath !== undefined) yield* packFolder(realPath, volume);
       else if (recordedPath !== undefined && (await realpathIfExists(recordedPath)) !== undefined)
         yield { isGap: true, text: `its data is in ${recordedPath}, outside the cluster's directories` };
     },
@@ -52,15 +52,15 @@ export function volumeFolders(roots: VolumeRoots): VolumeFolders {
       if ((await mkdir(folder, { recursive: true })) !== undefined) await chmod(folder, 0o777);
     },
     install: async (volume) => {
-      const { folder, staged, replaced } = pathsOf(volume);
+      const { folder, staged, replacedFolder } = pathsOf(volume);
       // Fail before the volume is touched if nothing is staged.
       await lstat(staged);
-      await removeFolder(replaced);
-      await rename(folder, replaced).catch((error: unknown) => {
+      await removeFolder(replacedFolder);
+      await rename(folder, replacedFolder).catch((error: unknown) => {
         if (codeOf(error) !== 'ENOENT') throw error;
       });
       await rename(staged, folder);
-      await removeFolder(replaced);
+      await removeFolder(replacedFolder);
     },
   };
 }

@@ -7,7 +7,7 @@ import { type Header, padding, sparseHeader, tarHeader } from './tar-header.js';
 const chunkBytes = 256 * 1024;
 /** A file up to this size is held in memory, so that it can be read again if it changes. */
 const smallBytesMax = 4 * chunkBytes;
-const readsMax = 5;
+const readAttemptsMax = 5;
 /** Sparse files are scanned in blocks of this size. A block of zeros is omitted from the archive. */
 const zeros = Buffer.alloc(32 * 1024);
 /** Keeps the map of a sparse file below the 1 MiB that readTar() accepts. Later holes are stored as zeros. */
@@ -35,7 +35,7 @@ export async function* packFile(
   initialStats: Stats,
 ): AsyncGenerator<Buffer | BackupWarning> {
   let stats = initialStats;
-  for (let attempt = 0; attempt < readsMax && stats.size <= smallBytesMax; attempt += 1) {
+  for (let attempt = 0; attempt < readAttemptsMax && stats.size <= smallBytesMax; attempt += 1) {
     const statsBefore = stats;
     const data = Buffer.alloc(statsBefore.size);
     const sizeBytes = await readFully(handle, data, 0);

@@ -38,7 +38,7 @@ type ArchiveChunks = AsyncGenerator<Buffer | BackupWarning>;
 /** Yields a folder as the entries of a tar archive below `name`. Sockets, pipes and devices are left out. */
 export function packFolder(folder: string, name: string): ArchiveChunks {
   // Rounds up, because the times of files have fractions of a millisecond.
-  return pack(Buffer.from(folder), name, { startedMs: Date.now() + 1, pathByInode: new Map() });
+  return packEntry(Buffer.from(folder), name, { startedMs: Date.now() + 1, pathByInode: new Map() });
 }
 
 const ignoreIfChanged = (path: string) => (error: unknown) => {
@@ -49,7 +49,7 @@ const ignoreIfChanged = (path: string) => (error: unknown) => {
 
 const removedWarning = (path: string) => dataGapWarning(path, 'was removed or renamed before it was read');
 
-async function* pack(source: Buffer, path: string, walk: WalkState): ArchiveChunks {
+async function* packEntry(source: Buffer, path: string, walk: WalkState): ArchiveChunks {
   if (path.length > pathBytesMax)
     throw new Error(`a path is longer than ${pathBytesMax} bytes: ${quoteTarName(path.slice(0, 200))}...`);
   const linkStats = await lstat(source).catch(ignoreIfChanged(path));
@@ -87,7 +87,7 @@ async function* packDirectory({ source, path, handle, stats }: OpenedFile, walk:
   const entries = await opendir(directoryPath, { encoding: 'latin1' }).catch(ignoreIfChanged(path));
   if (entries === undefined) return yield removedWarning(path);
   for await (const { name } of entries)
-    yield* pack(Buffer.concat([directoryPath, Buffer.from(`/${name}`, 'latin1')]), `${path}/${name}`, walk);
+    yield* packEntry(Buffer.concat([directoryPath, Buffer.from(`/${name}`, 'latin1')]), `${path}/${name}`, walk);
   const { mtimeMs } = await handle.stat();
   // A change before the folder was opened counts too: a file may have moved to a folder that was already
   // packed.

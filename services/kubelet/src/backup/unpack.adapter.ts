@@ -80,10 +80,10 @@ class Unpacker {
    * Writes data to the current file. Chunks of zeros become holes, so that a sparse file does not fill the
    * disk.
    */
-  async write(piece: Buffer): Promise<void> {
+  async write(chunk: Buffer): Promise<void> {
     const file = this.#currentFile;
     if (file === undefined) return;
-    for (let remainingData = piece; remainingData.length > 0; ) {
+    for (let remainingData = chunk; remainingData.length > 0; ) {
       const extent = file.pendingExtents.pop();
       if (extent === undefined) return; // The rest is padding.
       const data = remainingData.subarray(0, extent.bytes);

@@ -1,7 +1,7 @@
 import { readlink, rm, symlink } from 'node:fs/promises';
 import { diskDriver, diskPaths, isDiskName } from '@kubelab/api/machine-disks';
 import { createIdentityService, type NodePlugin } from '@kubelab/wire/csi';
-import { GrpcError, grpcCode, required } from '@kubelab/wire/grpc';
+import { GrpcError, grpcCode, requireFields } from '@kubelab/wire/grpc';
 import { ignoreErrorCodes, type World } from '@kubelab/world';
 import { ensureGuard, releaseGuard } from './disk-guard.adapter.js';
 
@@ -25,7 +25,7 @@ export function createDiskPlugin({ world, nodeName, dataDirectory, diskDirectory
     nodeGetInfo: () => ({ nodeId: nodeName }),
     nodeGetCapabilities: () => ({}),
     nodePublishVolume: async ({ volumeId, targetPath, volumeCapability }) => {
-      required({ volumeId, targetPath, volumeCapability });
+      requireFields({ volumeId, targetPath, volumeCapability });
       const { data, device: devicePathFor } = diskPaths(diskDirectory, volumeId);
       if (!isDiskName(volumeId) || !(await world.disk.exists(data)))
         throw new GrpcError(grpcCode.notFound, `there is no disk ${volumeId}`);
@@ -47,7 +47,7 @@ export function createDiskPlugin({ world, nodeName, dataDirectory, diskDirectory
       return {};
     },
     nodeUnpublishVolume: async ({ volumeId, targetPath }) => {
-      required({ volumeId, targetPath });
+      requireFields({ volumeId, targetPath });
       await releaseGuard(world, targetPath);
       await rm(targetPath, { force: true });
       return {};

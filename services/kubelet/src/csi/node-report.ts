@@ -49,11 +49,11 @@ export async function publishDrivers(
   try {
     // CSINode driver entries are immutable, so an entry that has changed is removed and then added again.
     const existingDrivers = (await csiNodes.get(undefined, name)).spec.drivers ?? [];
-    const remaining = existingDrivers.filter((entry) =>
+    const unchangedDrivers = existingDrivers.filter((entry) =>
       spec.drivers.some((driver) => sameStored('io.k8s.api.storage.v1.CSINodeDriver', entry, driver)),
     );
-    if (remaining.length < existingDrivers.length)
-      await csiNodes.patch({ name }, 'merge', { spec: { drivers: remaining } });
+    if (unchangedDrivers.length < existingDrivers.length)
+      await csiNodes.patch({ name }, 'merge', { spec: { drivers: unchangedDrivers } });
     await csiNodes.patch({ name }, 'merge', { metadata: { ownerReferences }, spec });
   } catch (error) {
     if (!isNotFound(error)) throw error;
@@ -67,7 +67,7 @@ export async function publishDrivers(
 }
 
 /** Writes `volumesInUse`, and returns the updated Node. */
-export function reportInUse(client: Client, name: string, volumes: readonly string[]): Promise<Node> {
+export function reportVolumesInUse(client: Client, name: string, volumes: readonly string[]): Promise<Node> {
   const status = { volumesInUse: volumes.length === 0 ? null : volumes };
   return client.for<Node>(nodeKind).patch({ name, subresource: 'status' }, 'merge', { status });
 }

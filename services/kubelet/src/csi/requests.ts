@@ -9,7 +9,7 @@ import { sha256 } from './paths.js';
 
 /* Builds the fields of CSI requests from Pods, PersistentVolumes and CSIDriver objects. */
 
-const prefix = 'csi.storage.k8s.io';
+const keyPrefix = 'csi.storage.k8s.io';
 
 /** The parts that a persistent volume and an inline volume have in common. */
 export interface CsiSource extends CsiVolumeId {
@@ -24,18 +24,18 @@ export interface CsiSource extends CsiVolumeId {
 
 export function sourceOf({ pod, volume, binding }: CsiRequest): CsiSource {
   const { uid, namespace = 'default' } = pod.metadata;
-  const persistent = binding?.volume.spec?.csi;
-  const { driver = '', fsType = '', volumeAttributes = {} } = persistent ?? volume.csi ?? {};
+  const persistentSource = binding?.volume.spec?.csi;
+  const { driver = '', fsType = '', volumeAttributes = {} } = persistentSource ?? volume.csi ?? {};
   const inlineSecret = volume.csi?.nodePublishSecretRef;
   return {
     driver,
-    volumeHandle: persistent?.volumeHandle ?? `csi-${sha256(`${uid}${volume.name}`)}`,
+    volumeHandle: persistentSource?.volumeHandle ?? `csi-${sha256(`${uid}${volume.name}`)}`,
     title: binding?.volume.metadata.name ?? volume.name,
     mode: binding === undefined ? 'Ephemeral' : 'Persistent',
     fsType,
     isReadOnly: (volume.persistentVolumeClaim ?? volume.csi)?.readOnly === true,
     attributes: volumeAttributes,
-    publishSecret: persistent?.nodePublishSecretRef ?? (inlineSecret && { ...inlineSecret, namespace }),
+    publishSecret: persistentSource?.nodePublishSecretRef ?? (inlineSecret && { ...inlineSecret, namespace }),
   };
 }
 
@@ -70,7 +70,7 @@ export function needsFsGroup(
 }
 
 /** Returns the context and the secrets for NodePublishVolume. */
-export async function publishParameters(
+export async function buildPublishParameters(
   client: Client,
   request: CsiRequest,
   settings: CSIDriverSpec | undefined,
@@ -78,11 +78,11 @@ export async function publishParameters(
   const { attributes, mode, publishSecret } = sourceOf(request);
   const { metadata, spec } = request.pod;
   const podInfo = {
-    [`${prefix}/pod.name`]: metadata.name,
-    [`${prefix}/pod.namespace`]: metadata.namespace ?? '',
-    [`${prefix}/pod.uid`]: metadata.uid ?? '',
-    [`${prefix}/serviceAccount.name`]: spec?.serviceAccountName ?? '',
-    [`${prefix}/ephemeral`]: String(mode === 'Ephemeral'),
+    [`${keyPrefix}/pod.name`]: metadata.name,
+    [`${keyPrefix}/pod.namespace`]: metadata.namespace ?? '',
+    [`${keyPrefix}/pod.uid`]: metadata.uid ?? '',
+    [`${keyPrefix}/serviceAccount.name`]: spec?.serviceAccountName ?? '',
+    [`${keyPrefix}/ephemeral`]: String(mode === 'Ephemeral'),
   };
   const tokens = await tokensOf(request, settings);
   const tokensInSecrets = settings?.serviceAccountTokenInSecrets === true;
@@ -108,7 +108,7 @@ async function tokensOf(
   }
   return tokens.size === 0
     ? {}
-    : { [`${prefix}/serviceAccount.tokens`]: JSON.stringify(Object.fromEntries(tokens)) };
+    : { [`${keyPrefix}/serviceAccount.tokens`]: JSON.stringify(Object.fromEntries(tokens)) };
 }
 
 /** Rejects with ConfigError if the Secret does not exist. */

@@ -5,12 +5,12 @@ import { ignoreErrorCodes } from '@kubelab/world';
 import type { PluginSockets } from './drivers.js';
 
 /** Lists the Unix sockets of CSI plugins in the `plugins_registry` folder, and connects to them with gRPC. */
-export function pluginSockets(registry: string): PluginSockets {
+export function pluginSockets(registryPath: string): PluginSockets {
   return {
     list: async () => {
       const sockets = new Map<string, string>();
-      for (const name of (await readdir(registry).catch(ignoreErrorCodes('ENOENT'))) ?? []) {
-        const path = `${registry}/${name}`;
+      for (const name of (await readdir(registryPath).catch(ignoreErrorCodes('ENOENT'))) ?? []) {
+        const path = `${registryPath}/${name}`;
         const stats = name.startsWith('.') ? undefined : await stat(path).catch(ignoreErrorCodes('ENOENT'));
         // The inode and mtime change when a restarted plugin recreates its socket.
         if (stats?.isSocket()) sockets.set(path, `${stats.ino} ${stats.mtimeMs}`);

@@ -22,14 +22,14 @@ import { type CsiRequest, type CsiVolumes, VolumePending } from '../pod/volumes/
 import { applyFsGroup, effectiveOwner, volumeOwnerOf } from '../pod/volumes/volume-owner.adapter.js';
 import { type Driver, Drivers, type PluginSockets } from './drivers.js';
 import { expandIfNeeded } from './expand.js';
-import { publishDrivers, reportInUse } from './node-report.js';
+import { publishDrivers, reportVolumesInUse } from './node-report.js';
 import { csiPaths } from './paths.js';
 import { type MountRecord, MountRecords, removeUnmounted } from './records.js';
 import {
   type CsiSource,
   capabilityOf,
   needsFsGroup,
-  publishParameters,
+  buildPublishParameters,
   secretsOf,
   sourceOf,
 } from './requests.js';
@@ -77,7 +77,7 @@ export class VolumeManager implements CsiVolumes {
   readonly #queue: WorkQueue;
   readonly #mutex = new KeyedMutex();
   /** The publish contexts of the target paths that this process has published. */
-  readonly #published = new Map<string, Readonly<Record<string, string>>>();
+  readonly #publishContexts = new Map<string, Readonly<Record<string, string>>>();
   /** The keys of pods that wait for an attachment. */
   readonly #waitingPods = new Set<string>();
   #scanRetryMs = scanRetryMinMs;
@@ -131,7 +131,7 @@ export class VolumeManager implements CsiVolumes {
   }
 
   async setUp(request: CsiRequest): Promise<string> {
-    if (!this.#csiDriverInformer.synced || !this.#nodeInformer.synced) throw this.#pendingError(request);
+    if (!this.#csiDriverInformer.synced || !this.#nodeInformer.synced) throw this.#markPending(request);
     const source = sourceOf(request);
     const settings = this.#csiDriverInformer.get(source.driver)?.spec;
     const isPersistent = source.mode === 'Persistent';
@@ -155,7 +155,7 @@ export class VolumeManager implements CsiVolumes {
     const volumePath = this.#records.targetOf(record);
     await this.#mutex.take(uniqueVolumeName(source), async () => {
       const operation = { request, source, settings, driver, record };
-      const publishContext = this.#published.get(volumePath);
+      const publishContext = this.#publishContexts.get(volumePath);
       if (publishContext === undefined || !(await this.#options.world.disk.exists(volumePath)))
         await this.#mount(operation);
       else if (settings?.requiresRepublish === true) await this.#publish(operation, publishContext);
@@ -184,7 +184,7 @@ export class VolumeManager implements CsiVolumes {
     const { request, source, settings, driver, record } = operation;
     const { world, client } = this.#options;
     const targetPath = this.#records.targetOf(record);
-    this.#published.delete(targetPath);
+    this.#publishContexts.delete(targetPath);
     if (record.isAttached) this.#assertAttached(request, this.#nodeInformer.get(this.#options.nodeName));
     await this.#records.add(record);
     const publishContext = record.isAttached ? await this.#claimAttachment(operation) : {};
@@ -207,7 +207,7 @@ export class VolumeManager implements CsiVolumes {
     // afterwards.
     if (gid !== undefined && needsFsGroup(request, driver, settings) && !(await request.isInUse?.(targetPath)))
       await applyFsGroup(targetPath, gid, request.pod.spec?.securityContext?.fsGroupChangePolicy ?? 'Always');
-    this.#published.set(targetPath, publishContext);
+    this.#publishContexts.set(targetPath, publishContext);
   }
 
   /** Reports the volume as in use, and returns the publish context of its attachment. */
@@ -218,17 +218,17 @@ export class VolumeManager implements CsiVolumes {
       .for<VolumeAttachment>(volumeAttachmentKind)
       .get(undefined, attachmentName(source, nodeName));
     if (metadata.deletionTimestamp !== undefined || status?.attached !== true)
-      throw this.#pendingError(request);
+      throw this.#markPending(request);
     return status.attachmentMetadata ?? {};
   }
 
   #assertAttached(request: CsiRequest, node: Node | undefined): void {
     const volumeName = uniqueVolumeName(sourceOf(request));
     if (!node?.status?.volumesAttached?.some(({ name }) => name === volumeName))
-      throw this.#pendingError(request);
+      throw this.#markPending(request);
   }
 
-  #pendingError({ pod, volume }: CsiRequest): VolumePending {
+  #markPending({ pod, volume }: CsiRequest): VolumePending {
     this.#waitingPods.add(keyOf(pod));
     return new VolumePending(`volume "${volume.name}" is not attached yet`);
   }
@@ -243,7 +243,7 @@ export class VolumeManager implements CsiVolumes {
         targetPath: this.#records.targetOf(record),
         volumeCapability: capabilityOf(request, driver),
         readonly: source.isReadOnly,
-        ...(await publishParameters(this.#options.client, request, settings)),
+        ...(await buildPublishParameters(this.#options.client, request, settings)),
       }),
     );
   }
@@ -251,7 +251,7 @@ export class VolumeManager implements CsiVolumes {
   async #unmount(record: MountRecord): Promise<void> {
     const { volumeHandle: volumeId, name } = record;
     const targetPath = this.#records.targetOf(record);
-    this.#published.delete(targetPath);
+    this.#publishContexts.delete(targetPath);
     const { client } = await withEventText('UnmountVolume.TearDown', name, () =>
       this.#requireDriver(record.driver),
     );
@@ -281,7 +281,7 @@ export class VolumeManager implements CsiVolumes {
 
   #reportVolumesInUse(): Promise<Node> {
     const { client, nodeName } = this.#options;
-    return this.#mutex.take('use', () => reportInUse(client, nodeName, this.#volumesInUse()));
+    return this.#mutex.take('use', () => reportVolumesInUse(client, nodeName, this.#volumesInUse()));
   }
 
   /** Rejects with ConfigError if the driver is not registered. */

@@ -29,9 +29,9 @@ export interface Partition {
 }
 
 /** Prerouting and postrouting see Service addresses. The other hooks see the addresses of endpoints. */
-const priorities = { prerouting: -300, input: -20, forward: -20, output: -20, postrouting: 110 };
+const hookPriorities = { prerouting: -300, input: -20, forward: -20, output: -20, postrouting: 110 };
 
-type Hook = keyof typeof priorities;
+type Hook = keyof typeof hookPriorities;
 type Match = readonly [direction: 'in' | 'out', hook: Hook, match: string];
 
 const familyOf = (range: string) => (range.includes(':') ? 'ip6' : 'ip');
@@ -43,7 +43,7 @@ export function partitionChains(node: PartitionNode, partitions: readonly Partit
       .filter(([direction]) => partition.direction === 'both' || partition.direction === direction)
       .map(([, hook, match]) => ({ hook, text: `${match} counter drop comment "${partition.id}"` })),
   );
-  const chains = Object.entries(priorities).map(([hook, priority]) => [
+  const chains = Object.entries(hookPriorities).map(([hook, priority]) => [
     `chain ${hook} {`,
     `type filter hook ${hook} priority ${priority};`,
     // Like ARP, neighbour discovery continues. Otherwise peers would get "no route to host".

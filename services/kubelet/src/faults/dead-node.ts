@@ -55,7 +55,7 @@ export async function startResets(world: World, dataDirectory: string): Promise<
     outputPath: '/dev/null',
     detached: true,
   });
-  await writeRecord(world, resetFileOf(dataDirectory), { process: await world.processes.reference(pid) });
+  await writeRecord(world, resetFileOf(dataDirectory), { process: await world.processes.referenceOf(pid) });
   const args = [`${network.name}rst`, String(pid), ...addresses];
   await runScriptFile(world, 'network-reset.sh', args, `network ${network.name}`);
 }

@@ -4,9 +4,9 @@ import { containerDirectory } from '../runtime/container-file.js';
 import { RuntimeError } from '../runtime/cri.js';
 import { listExecPids } from '../runtime/process/exec.js';
 import { listFolder, readRecord, writeRecord } from '../runtime/process/files.js';
-import { type ProcessRow, processTable } from '../runtime/process/proc.adapter.js';
+import { type ProcessRow, readProcessTable } from '../runtime/process/proc.adapter.js';
 import { processTreeOf } from '../runtime/process/stats.js';
-import { recordedProcess } from '../runtime/recorded.js';
+import { readRecordedProcess } from '../runtime/recorded.js';
 import { namespacesOf } from './namespaces.adapter.js';
 
 /**
@@ -62,7 +62,7 @@ export class Freezer {
     await world.disk.makeDirectory(this.#recordsDirectory);
     for (let search = 0; search < searchesMax; search += 1) {
       const knownKeys = new Set(processes.map(keyOf));
-      const newProcesses = (await this.#processesOf(containers)).filter((process) => !knownKeys.has(keyOf(process)));
+      const newProcesses = (await this.#findProcesses(containers)).filter((process) => !knownKeys.has(keyOf(process)));
       if (newProcesses.length === 0 && search > 0) return containers;
       processes.push(...newProcesses);
       await writeRecord(world, path, { containers, processes });
@@ -74,17 +74,17 @@ export class Freezer {
   async thaw(isReleased: (holder: string) => boolean): Promise<void> {
     const world = this.#world;
     const entryNames = (await listFolder(world, this.#recordsDirectory)).filter((name) => name.endsWith('.json'));
-    const released = entryNames.filter((name) => isReleased(name.replace(/\.json$/, '')));
+    const releasedFiles = entryNames.filter((name) => isReleased(name.replace(/\.json$/, '')));
     const readProcesses = async (files: readonly string[]) => {
       const records = files.map((name) => readRecord<FrozenFile>(world, `${this.#recordsDirectory}/${name}`));
       return (await Promise.all(records)).flatMap((record) => record?.processes ?? []);
     };
-    const stillFrozen = new Set((await readProcesses(entryNames.filter((name) => !released.includes(name)))).map(keyOf));
+    const stillFrozen = new Set((await readProcesses(entryNames.filter((name) => !releasedFiles.includes(name)))).map(keyOf));
     // Children resume first, so that no parent finds a stopped child.
-    for (const process of (await readProcesses(released)).reverse()) {
+    for (const process of (await readProcesses(releasedFiles)).reverse()) {
       if (!stillFrozen.has(keyOf(process))) await world.processes.signal(process, 'SIGCONT');
     }
-    for (const name of released) await world.disk.remove(`${this.#recordsDirectory}/${name}`);
+    for (const name of releasedFiles) await world.disk.remove(`${this.#recordsDirectory}/${name}`);
   }
 
   async #listContainerIds(podUids: readonly string[] | undefined): Promise<string[]> {
@@ -97,15 +97,15 @@ export class Freezer {
     return ids;
   }
 
-  async #processesOf(containers: readonly string[]): Promise<ProcessReference[]> {
-    const table = (await processTable()) ?? [];
+  async #findProcesses(containers: readonly string[]): Promise<ProcessReference[]> {
+    const table = (await readProcessTable()) ?? [];
     const namespaces = new Map(table.map(({ pid }) => [pid, namespacesOf(pid)]));
     const rows = await Promise.all(containers.map((id) => this.#containerProcesses(id, table, namespaces)));
     const pids = rows
       .flat()
       .map(({ pid }) => pid)
       .sort((a, b) => a - b);
-    const references = await Promise.all(pids.map((pid) => this.#world.processes.reference(pid)));
+    const references = await Promise.all(pids.map((pid) => this.#world.processes.referenceOf(pid)));
     return references.filter((reference) => reference !== undefined);
   }
 
@@ -119,9 +119,9 @@ export class Freezer {
     namespaces: ReadonlyMap<number, string | undefined>,
   ): Promise<ProcessRow[]> {
     const directory = containerDirectory(this.#podsDirectory, container);
-    const shim = await recordedProcess(this.#world, `${directory}/shim`);
+    const shim = await readRecordedProcess(this.#world, `${directory}/shim`);
     if (shim === undefined) return [];
-    const init = await recordedProcess(this.#world, `${directory}/${monitorFiles.record}`);
+    const init = await readRecordedProcess(this.#world, `${directory}/${monitorFiles.record}`);
     if (init === undefined) {
       const leaders = [shim.pid, ...(await listExecPids(this.#world, directory))];
       return processTreeOf(table, leaders).filter(({ pid }) => pid !== shim.pid);
@@ -134,7 +134,7 @@ export class Freezer {
       initNamespace !== namespaces.get(shim.pid) &&
       initNamespace !== namespaces.get(1);
     const namespaceMembers = table.filter(
-      ({ pid, parent }) => hasPrivateNamespace && namespaces.get(pid) === initNamespace && parent !== shim.pid,
+      ({ pid, parentPid }) => hasPrivateNamespace && namespaces.get(pid) === initNamespace && parentPid !== shim.pid,
     );
     return processTreeOf(table, [init.pid, ...namespaceMembers.map(({ pid }) => pid)]);
   }

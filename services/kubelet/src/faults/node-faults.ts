@@ -10,7 +10,7 @@ import { type Partition, type PartitionNode, probeAddress } from './cut-table.js
 import { runSilenceScript, startResets } from './dead-node.js';
 import { type FaultFile, faultFileOf, readFaultFile } from './fault-file.js';
 import { Freezer } from './freezer.js';
-import { PacketCuts, runTool } from './packet-cuts.js';
+import { PartitionTable, runTool } from './packet-cuts.js';
 
 export interface NodeFaultsOptions extends PartitionNode {
   readonly world: World;
@@ -32,7 +32,7 @@ export class NodeFaults implements FaultableNode {
   /** The node's runtime. Like runc, it refuses to run a command in a frozen container. */
   readonly runtime: ContainerRuntime;
   readonly #options: NodeFaultsOptions;
-  readonly #partitions: PacketCuts;
+  readonly #partitions: PartitionTable;
   readonly #serialize = createSerialQueue();
   /** The ids of the containers that each fault has frozen. */
   readonly #frozenContainers = new Map<string, readonly string[]>();
@@ -44,7 +44,7 @@ export class NodeFaults implements FaultableNode {
     const { world, dataDirectory, runtime } = options;
     this.#options = options;
     this.freezer = new Freezer(world, dataDirectory);
-    this.#partitions = new PacketCuts(world, dataDirectory, options);
+    this.#partitions = new PartitionTable(world, dataDirectory, options);
     this.runtime = withOverrides(runtime, {
       ExecSync: async (id, ...rest) => runtime.ExecSync(this.#requireNotFrozen(id), ...rest),
       Exec: async (id, ...rest) => runtime.Exec(this.#requireNotFrozen(id), ...rest),
@@ -210,7 +210,7 @@ export class NodeFaults implements FaultableNode {
     if (runtimeKind === 'process' && sharesNetwork) {
       return "its pods are processes on the loopback network; start the cluster with '--runtime namespace'";
     }
-    return this.#partitions.problem();
+    return this.#partitions.unsupportedReason();
   }
 
   async #freezeProblem(): Promise<string | undefined> {

@@ -13,7 +13,7 @@ const deleteTableCommands = (table: string) => `add table ${table}\ndelete table
 /**
  * Deletes the node's nftables table of injected network partitions. Idempotent. Rejects with RuntimeError.
  */
-export async function removeCuts(world: World, dataDirectory: string): Promise<void> {
+export async function removePartitions(world: World, dataDirectory: string): Promise<void> {
   await runNft(world, deleteTableCommands(tableOf(dataDirectory)));
 }
 
@@ -21,7 +21,7 @@ export async function removeCuts(world: World, dataDirectory: string): Promise<v
  * Keeps a node's injected network partitions in one nftables table, which outlives the kubelet. Calls must
  * not overlap.
  */
-export class PacketCuts {
+export class PartitionTable {
   readonly #world: World;
   readonly #table: string;
   readonly #node: PartitionNode;
@@ -42,7 +42,7 @@ export class PacketCuts {
   }
 
   /** Returns why nftables cannot be used, or undefined. Changes no rule. */
-  problem(): Promise<string | undefined> {
+  unsupportedReason(): Promise<string | undefined> {
     const sample: Partition = { id: 'check', addresses: undefined, peers: undefined, direction: 'both' };
     return runNft(this.#world, this.#buildCommands([sample]), ['--check']).then(
       () => undefined,

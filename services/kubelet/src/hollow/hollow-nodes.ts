@@ -7,9 +7,9 @@ import { hollowDomain } from '../runtime/hollow/life.js';
 import type { TimingWheel } from '../runtime/hollow/timing-wheel.js';
 
 /** Kubernetes' intervals: the lease is renewed every 10 s; an unchanged status is written every 5 min. */
-const renewMs = 10_000;
+const leaseRenewIntervalMs = 10_000;
 const statusMs = 300_000;
-const retryMs = 1_000;
+const retryDelayMs = 1_000;
 /** The maximum number of concurrent API calls across all nodes. Further calls are queued. */
 const concurrentCallsMax = 32;
 export const hollowNodesMax = 10_000;
@@ -64,7 +64,7 @@ export class HollowNodes {
   readonly #queuedCalls: (() => Promise<void>)[] = [];
   #activeCalls = 0;
   #stopped = false;
-  #registered = 0;
+  #registeredCount = 0;
 
   constructor(options: HollowNodesOptions) {
     this.#options = options;
@@ -87,8 +87,8 @@ export class HollowNodes {
   }
 
   /** True once every node has been registered. */
-  get registered(): boolean {
-    return this.#registered === this.#options.nodes.length;
+  get allRegistered(): boolean {
+    return this.#registeredCount === this.#options.nodes.length;
   }
 
   start(): void {
@@ -148,12 +148,12 @@ export class HollowNodes {
       await this.#renewLease(await this.#writeStatus(spec.name));
     });
     if (!succeeded) {
-      wheel.schedule(retryMs, () => this.#enqueue(() => this.#register(spec)));
+      wheel.schedule(retryDelayMs, () => this.#enqueue(() => this.#register(spec)));
       return;
     }
-    this.#registered += 1;
+    this.#registeredCount += 1;
     // Each node gets a random offset within the interval, which spreads the load on the apiserver.
-    wheel.schedule(world.random.next() * renewMs, () => this.#runHeartbeat(spec.name));
+    wheel.schedule(world.random.next() * leaseRenewIntervalMs, () => this.#runHeartbeat(spec.name));
     wheel.schedule(statusMs * (0.5 + world.random.next() / 2), () =>
       this.#reportStatusPeriodically(spec.name),
     );
@@ -164,12 +164,12 @@ export class HollowNodes {
     if (this.#deletedNodes.has(name)) return;
     const node = this.#informer.get(name);
     if (node === undefined || isHeartbeatStopped(node)) {
-      wheel.schedule(renewMs, () => this.#runHeartbeat(name));
+      wheel.schedule(leaseRenewIntervalMs, () => this.#runHeartbeat(name));
       return;
     }
     this.#enqueue(async () => {
       const succeeded = await this.#try(name, () => this.#renewLease(node));
-      wheel.schedule(succeeded ? renewMs : retryMs, () => this.#runHeartbeat(name));
+      wheel.schedule(succeeded ? leaseRenewIntervalMs : retryDelayMs, () => this.#runHeartbeat(name));
     });
   }
 
@@ -182,7 +182,7 @@ export class HollowNodes {
   async #reportStatus(name: string): Promise<void> {
     const { wheel } = this.#options;
     const succeeded = this.#deletedNodes.has(name) || (await this.#try(name, () => this.#writeStatus(name)));
-    if (!succeeded) wheel.schedule(retryMs, () => this.#enqueue(() => this.#reportStatus(name)));
+    if (!succeeded) wheel.schedule(retryDelayMs, () => this.#enqueue(() => this.#reportStatus(name)));
   }
 
   async #createNode({ name, podCidr }: HollowNodeSpec): Promise<void> {

@@ -4,7 +4,7 @@ import {
   hollowDomain,
   readHollowSetting,
   missingImagesAnnotation,
-  readyMsOf,
+  readyDelayMsOf,
 } from '../runtime/hollow/life.js';
 import { annotationsWithRules, type ParsedRule } from './pod-rules.js';
 
@@ -55,7 +55,7 @@ function strippedContainer(container: Container, annotations: Readonly<Record<st
   const { name, image, restartPolicy, restartPolicyRules, resources, resizePolicy } = container;
   // A hollow node has every image, so only the policy Always leads to a pull that can fail.
   const imagePullPolicy = pullFails(annotations, name) ? 'Always' : container.imagePullPolicy;
-  const hasReadyDelay = readyMsOf(annotations, name) > 0;
+  const hasReadyDelay = readyDelayMsOf(annotations, name) > 0;
   return {
     name,
     ...(image === undefined ? {} : { image }),

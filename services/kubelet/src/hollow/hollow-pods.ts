@@ -2,7 +2,7 @@ import { type Pod, podKind } from '@kubelab/api';
 import { type Client, type EventRecorder, Informer, keyOf, runWorkers, WorkQueue } from '@kubelab/client';
 import type { Logger, Traceparent, Tracer } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
-import { periodMs } from '@kubelab/world/duration';
+import { parsePeriodMs } from '@kubelab/world/duration';
 import type { Backoff } from '../pod/containers/backoff.js';
 import { PodManager } from '../pod/manager.js';
 import type { Allocatable } from '../pod/sources/env.js';
@@ -174,7 +174,7 @@ export class HollowPods {
       return 0;
     }
     const delaySetting = readHollowSetting(annotationsWithRules(pod, rules), 'start-delay') ?? '';
-    const delayMs = periodMs(delaySetting) ?? this.#options.startDelayMs;
+    const delayMs = parsePeriodMs(delaySetting) ?? this.#options.startDelayMs;
     const scheduled = pod.status?.conditions?.find(({ type }) => type === 'PodScheduled')?.lastTransitionTime;
     const sinceMs = Date.parse(scheduled ?? pod.metadata.creationTimestamp ?? '');
     return Number.isNaN(sinceMs) ? 0 : sinceMs + delayMs - this.#options.world.clock.nowMs();

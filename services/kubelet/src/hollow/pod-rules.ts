@@ -16,7 +16,7 @@ import {
   yamlNodes,
 } from '@kubelab/api';
 import { UserFileError } from '@kubelab/world';
-import { periodMs } from '@kubelab/world/duration';
+import { parsePeriodMs } from '@kubelab/world/duration';
 import { type Annotations, hollowDomain, readHollowSetting } from '../runtime/hollow/life.js';
 
 /** The maximum number of rules in one list. */
@@ -47,9 +47,9 @@ interface FieldType {
 const isScalar = (value: unknown) => typeof value === 'string' || typeof value === 'number';
 const durationType: FieldType = {
   expected: 'a duration such as 500ms, 5s or 1m30s',
-  accepts: (value) => isScalar(value) && periodMs(String(value)) !== undefined,
+  accepts: (value) => isScalar(value) && parsePeriodMs(String(value)) !== undefined,
 };
-const quantity: FieldType = {
+const quantityType: FieldType = {
   expected: 'a quantity such as 250m or 64Mi',
   accepts: (value) =>
     isScalar(value) && !String(value).startsWith('-') && parseQuantity(String(value)) !== undefined,
@@ -90,8 +90,8 @@ const ruleFields: Readonly<Record<string, FieldType>> = {
   failures: numberUpTo(999_999),
   stopDelay: durationType,
   log: textUpTo(logLengthMax),
-  cpuUsage: quantity,
-  memoryUsage: quantity,
+  cpuUsage: quantityType,
+  memoryUsage: quantityType,
 };
 
 /** Parses a list of rules in YAML or JSON. An empty text has no rules. Throws UserFileError. */

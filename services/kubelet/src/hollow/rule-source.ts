@@ -35,7 +35,7 @@ export class RuleSource {
     this.informer.addHandlers({
       changed: (configMap, oldConfigMap) => {
         const keys = Object.keys(configMap.data ?? {}).sort();
-        this.#rules = keys.flatMap((key) => this.#parse(configMap, key, oldConfigMap));
+        this.#rules = keys.flatMap((key) => this.#parseRules(configMap, key, oldConfigMap));
         this.#revision = Number(configMap.metadata.resourceVersion);
         onChange();
       },
@@ -55,7 +55,7 @@ export class RuleSource {
     return this.#revision;
   }
 
-  #parse(configMap: ConfigMap, key: string, oldConfigMap: ConfigMap | undefined): ParsedRule[] {
+  #parseRules(configMap: ConfigMap, key: string, oldConfigMap: ConfigMap | undefined): ParsedRule[] {
     const text = configMap.data?.[key] ?? '';
     try {
       return parsePodRules(text);

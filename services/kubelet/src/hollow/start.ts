@@ -89,7 +89,7 @@ export async function startHollowKubelet(
     address: server.address,
     rulesRevision: () => pods.rulesRevision,
     role: () => 'hollow',
-    ready: () => pods.synced && heartbeats.registered,
+    ready: () => pods.synced && heartbeats.allRegistered,
     stop: async () => {
       heartbeats.stop();
       pods.stop();
@@ -111,7 +111,7 @@ function createHollowService(world: World, pods: HollowPods): WireService {
       { stdin: false, stdout: false, stderr: false },
       'command',
     );
-  const refuse: StreamHandler = async () => {
+  const rejectStream: StreamHandler = async () => {
     throw new WireError('failedPrecondition', noProcessMessage);
   };
   return {
@@ -123,7 +123,7 @@ function createHollowService(world: World, pods: HollowPods): WireService {
       'kubelet.containerLogs': createHollowLogHandler(world, (key) => pods.nodeOf(key)),
       'kubelet.exec': failCommand,
       'kubelet.attach': failCommand,
-      'kubelet.portForward': refuse,
+      'kubelet.portForward': rejectStream,
     },
     authorize: requireApiserver,
   };

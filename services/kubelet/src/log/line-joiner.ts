@@ -48,7 +48,7 @@ export class LineJoiner {
   /** The number of complete lines before `position`. */
   #lineCount: number;
   /** The position at which each stream resumed. Earlier entries were emitted by a previous reader. */
-  readonly #resumed: Readonly<Record<Stream, LogOffset>>;
+  readonly #resumeOffsets: Readonly<Record<Stream, LogOffset>>;
   readonly #unfinished = new Map<Stream, PartialLine>();
   /**
    * The bytes of a UTF-8 character that was split at the end of a partial line. They are prepended to the
@@ -68,15 +68,15 @@ export class LineJoiner {
       .map((hex) => Buffer.from(hex, 'hex').toString('latin1'));
     this.#carriedBytes = { o, e };
     this.#lineCount = lineCount;
-    this.#resumed = { o: { part: outPart, offset: outOffset }, e: { part: errPart, offset: errOffset } };
-    this.readOffset = isBefore(this.#resumed.o, this.#resumed.e) ? this.#resumed.o : this.#resumed.e;
+    this.#resumeOffsets = { o: { part: outPart, offset: outOffset }, e: { part: errPart, offset: errOffset } };
+    this.readOffset = isBefore(this.#resumeOffsets.o, this.#resumeOffsets.e) ? this.#resumeOffsets.o : this.#resumeOffsets.e;
   }
 
   /** A resume token. Pass it to the constructor to continue after the lines emitted so far. */
   get position(): string {
     const offsets = streams.map((stream) => {
-      const resumed = this.#resumed[stream];
-      return this.#unfinished.get(stream)?.startOffset ?? (isBefore(this.readOffset, resumed) ? resumed : this.readOffset);
+      const resumeOffset = this.#resumeOffsets[stream];
+      return this.#unfinished.get(stream)?.startOffset ?? (isBefore(this.readOffset, resumeOffset) ? resumeOffset : this.readOffset);
     });
     const carriedBytes = streams.map((stream) => Buffer.from(this.#carriedBytes[stream], 'latin1').toString('hex'));
     return [this.#lineCount, ...offsets.flatMap(({ part, offset }) => [part, offset]), ...carriedBytes].join('-');
@@ -106,7 +106,7 @@ export class LineJoiner {
       if (entryTime !== time) [time, timeMs] = [entryTime, Date.parse(entryTime) || timeMs];
       const stream = streamSuffix === 'err' ? 'e' : 'o';
       const startOffset = { part, offset: offset + start };
-      if (isBefore(startOffset, this.#resumed[stream])) continue;
+      if (isBefore(startOffset, this.#resumeOffsets[stream])) continue;
       const line = this.#unfinished.get(stream) ?? { startOffset, timeMs, text: '' };
       line.text += text.slice(start + header.length, end);
       if (tag === 'F') this.#lineCount += 1;

@@ -24,7 +24,7 @@ export async function unlessAbsent<T>(work: Promise<T>): Promise<T | undefined> 
 }
 
 /** Lists a log's files `0`, `1`, ... in order. The log rotates to the next number when a file is full. */
-export async function partsOf({ disk }: Disk, logPath: string): Promise<number[]> {
+export async function listParts({ disk }: Disk, logPath: string): Promise<number[]> {
   const fileNames = (await unlessAbsent(disk.list(logPath))) ?? [];
   return fileNames.map(Number).sort((a, b) => a - b);
 }

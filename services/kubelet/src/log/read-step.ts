@@ -1,6 +1,6 @@
 import type { World } from '@kubelab/world';
 import type { LineJoiner } from './line-joiner.js';
-import { partsOf, readRemovedParts, unlessAbsent } from './parts.js';
+import { listParts, readRemovedParts, unlessAbsent } from './parts.js';
 
 const chunkBytesMax = 128 * 1024;
 const newline = 10;
@@ -23,11 +23,11 @@ export async function readLogChunk(
 ): Promise<ReadResult> {
   const { disk, clock } = world;
   const { part, offset } = joiner.readOffset;
-  const parts = await partsOf(world, logPath);
+  const parts = await listParts(world, logPath);
   const [nextPart, partAfterNext] = parts.filter((number) => number > part);
   if (!parts.includes(part)) {
-    const removed = await readRemovedParts(world, logPath);
-    if (removed.part > part) return { isAtEnd: false, dropped: joiner.skipTo(removed.part, removed.lines) };
+    const removedParts = await readRemovedParts(world, logPath);
+    if (removedParts.part > part) return { isAtEnd: false, dropped: joiner.skipTo(removedParts.part, removedParts.lines) };
     return { isAtEnd: nextPart === undefined, dropped: nextPart === undefined ? 0 : joiner.skipTo(nextPart, undefined) };
   }
   // A runtime may append to a file after the next file was created. So a file counts as complete only when

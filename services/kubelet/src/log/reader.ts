@@ -1,6 +1,6 @@
 import type { DiskFile, World } from '@kubelab/world';
 import { entryBytesMax, type LogEntry, parseEntries, tailOffset } from './entry.js';
-import { partsOf } from './parts.js';
+import { listParts } from './parts.js';
 
 const chunkBytes = 4 * entryBytesMax;
 
@@ -22,7 +22,7 @@ export class LogReader {
     for (;;) {
       const entries = await this.#readEntries();
       if (entries.length > 0) return entries;
-      const nextPart = (await partsOf(this.#world, this.#logPath)).find((part) => part > this.#part);
+      const nextPart = (await listParts(this.#world, this.#logPath)).find((part) => part > this.#part);
       if (nextPart === undefined) return [];
       // Read the current file once more: it may have grown just before the log was rotated.
       const lateEntries = await this.#readEntries();
@@ -33,7 +33,7 @@ export class LogReader {
 
   /** Moves to the beginning of the last `count` lines. */
   async seekTail(count: number): Promise<void> {
-    const parts = await partsOf(this.#world, this.#logPath);
+    const parts = await listParts(this.#world, this.#logPath);
     let remainingLines = count;
     for (const part of [...parts].reverse()) {
       await this.#openPart(part, 0);

@@ -32,11 +32,11 @@ export const isWithin = (path: string, folder: string): boolean =>
  * drop them (mount_namespaces(7)). Returns an empty list if the path does not exist.
  */
 export async function findLockedOptions(table: readonly MountEntry[], path: string): Promise<string[]> {
-  const real = await realpath(path).catch((error) => {
+  const resolvedPath = await realpath(path).catch((error) => {
     if (codeOf(error) !== 'ENOENT') throw error;
   });
-  if (real === undefined) return [];
-  const enclosingMounts = table.filter((mount) => isWithin(real, mount.path));
+  if (resolvedPath === undefined) return [];
+  const enclosingMounts = table.filter((mount) => isWithin(resolvedPath, mount.path));
   const { options = [] } = enclosingMounts.sort((a, b) => a.path.length - b.path.length).at(-1) ?? {};
   return options.filter((option) => ['nosuid', 'nodev', 'noexec'].includes(option));
 }

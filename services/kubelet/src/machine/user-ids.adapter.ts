@@ -7,16 +7,16 @@ let cachedHasSingleId: boolean | undefined;
  * That is the case in a rootless cluster whose user has no range in /etc/subuid.
  */
 export function hasSingleId(): boolean {
-  cachedHasSingleId ??= mapsSingleId(readMap());
+  cachedHasSingleId ??= mapsSingleId(readIdMap());
   return cachedHasSingleId;
 }
 
 /** Returns how many user ids this process can use: 2^32 - 1, or fewer in a user namespace. */
-export const userIdCount = (): number => mappedIdCount(readMap());
-export const groupIdCount = (): number => mappedIdCount(readMap('gid_map'));
+export const userIdCount = (): number => mappedIdCount(readIdMap());
+export const groupIdCount = (): number => mappedIdCount(readIdMap('gid_map'));
 
 /** Returns the mappings of user and group IDs, as the kernel prints them. */
-export const readIdMaps = (): string[] => [readMap(), readMap('gid_map')];
+export const readIdMaps = (): string[] => [readIdMap(), readIdMap('gid_map')];
 
 /** Whether this process is root only in a user namespace, as in a rootless cluster. */
 export const isInUserNamespace = (): boolean => userIdCount() < 2 ** 32 - 1;
@@ -35,7 +35,7 @@ function mappedIdCount(uidMap: string): number {
   return rangeLengths.reduce((sum, count) => sum + count, 0);
 }
 
-function readMap(fileName = 'uid_map'): string {
+function readIdMap(fileName = 'uid_map'): string {
   try {
     return readFileSync(`/proc/self/${fileName}`, 'utf8');
   } catch {

@@ -65,12 +65,12 @@ const memoryUsageOf = ({ use }: Candidate) => totalUsage(use.containers).memoryB
  */
 export function rankForMemory(candidates: readonly Candidate[]): Candidate[] {
   const excessBytesOf = (candidate: Candidate) => memoryUsageOf(candidate) - memoryRequestOf(candidate.pod);
-  const priority = ({ pod }: Candidate) => pod.spec?.priority ?? 0;
+  const priorityOf = ({ pod }: Candidate) => pod.spec?.priority ?? 0;
   return candidates
     .filter(({ pod }) => !isCritical(pod))
     .sort(
       (a, b) =>
-        Number(excessBytesOf(b) > 0) - Number(excessBytesOf(a) > 0) || priority(a) - priority(b) || excessBytesOf(b) - excessBytesOf(a),
+        Number(excessBytesOf(b) > 0) - Number(excessBytesOf(a) > 0) || priorityOf(a) - priorityOf(b) || excessBytesOf(b) - excessBytesOf(a),
     );
 }
 

@@ -45,9 +45,9 @@ export interface HeartbeatOptions {
 }
 
 /** The same as in Kubernetes: a quarter of the lease's duration. */
-const renewEveryMs = 10_000;
+const leaseRenewIntervalMs = 10_000;
 const statusEveryMs = 60_000;
-const retryMs = 500;
+const retryDelayMs = 500;
 /** A node that shuts down waits only this long for apiservers, which may be shutting down too. */
 const shutdownDeadlineMs = 5_000;
 
@@ -60,7 +60,7 @@ export class Heartbeat {
   readonly #nodeInformer: Informer<Node>;
   #wakeUp = new AbortController();
   #isStopped = false;
-  registered = false;
+  isRegistered = false;
   #shuttingDown = false;
 
   constructor(options: HeartbeatOptions) {
@@ -86,7 +86,7 @@ export class Heartbeat {
     this.#shuttingDown = true;
     try {
       const callContext = { deadlineMs: shutdownDeadlineMs };
-      await this.#reportStatus(await this.#register(callContext), callContext);
+      await this.#reportStatus(await this.#getOrCreateNode(callContext), callContext);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       this.#options.log.warn({ error: error.message }, 'the shutdown of the node could not be reported');
@@ -109,27 +109,27 @@ export class Heartbeat {
     let statusAtMs = Number.NEGATIVE_INFINITY;
     while (!this.#isStopped) {
       this.#wakeUp = new AbortController();
-      let delayMs = renewEveryMs;
+      let delayMs = leaseRenewIntervalMs;
       try {
-        const node = this.#nodeInformer.get(this.#options.nodeName) ?? (await this.#register());
+        const node = this.#nodeInformer.get(this.#options.nodeName) ?? (await this.#getOrCreateNode());
         const nowMs = world.clock.monotonicMs();
         if (!this.#hasExpectedReadiness(node) || nowMs - statusAtMs >= statusEveryMs) {
           await this.#reportStatus(node);
           statusAtMs = nowMs;
         }
         await renewNodeLease(this.#options.client, node, world.clock.nowMs());
-        this.registered = true;
+        this.isRegistered = true;
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
         log.debug({ error: error.message }, 'the heartbeat failed; it is retried');
-        delayMs = retryMs;
+        delayMs = retryDelayMs;
       }
       // The sleep rejects if the loop is woken early, or if the heartbeat stops.
       await world.timers.sleep(delayMs, this.#wakeUp.signal).catch(() => undefined);
     }
   }
 
-  async #register(callContext?: CallContext): Promise<Node> {
+  async #getOrCreateNode(callContext?: CallContext): Promise<Node> {
     const { client, nodeName, podCidrs, machine, traits } = this.#options;
     const taints = traits?.taints.length ? { taints: [...traits.taints] } : {};
     const nodes = client.for<Node>(nodeKind);

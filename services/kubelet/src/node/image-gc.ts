@@ -13,7 +13,7 @@ export interface ImageGcThresholds {
 
 /** The same defaults and period as in Kubernetes. */
 export const imageGcDefaults: ImageGcThresholds = { highPercent: 85, lowPercent: 80 };
-const periodMs = 300_000;
+const collectIntervalMs = 300_000;
 
 export interface ImageCollectorDependencies {
   readonly world: World;
@@ -45,7 +45,7 @@ export class ImageCollector {
         .finally(() => {
           this.#isCollecting = false;
         });
-    }, periodMs);
+    }, collectIntervalMs);
   }
 
   stop(): void {

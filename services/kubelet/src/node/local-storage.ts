@@ -62,7 +62,7 @@ export interface LocalStorageDependencies {
   readonly log: Logger;
   readonly listPods: () => readonly Pod[];
   readonly measureUsage: (pod: Pod) => Promise<LocalStorageUsage>;
-  readonly evict: (pod: Pod, problem: ExceededLimit) => void;
+  readonly evict: (pod: Pod, exceededLimit: ExceededLimit) => void;
 }
 
 /**
@@ -92,10 +92,10 @@ export class LocalStorageManager {
     const { listPods, measureUsage, evict, log } = this.#dependencies;
     try {
       for (const pod of listPods().filter((candidate) => isEvictable(candidate) && hasLocalLimits(candidate))) {
-        const problem = findExceededLimit(pod, await measureUsage(pod));
-        if (problem === undefined) continue;
-        log.warn({ pod: pod.metadata.name, ...problem }, 'a pod is evicted');
-        evict(pod, problem);
+        const exceededLimit = findExceededLimit(pod, await measureUsage(pod));
+        if (exceededLimit === undefined) continue;
+        log.warn({ pod: pod.metadata.name, ...exceededLimit }, 'a pod is evicted');
+        evict(pod, exceededLimit);
       }
     } catch (error) {
       log.error({ error }, "the check of the pods' disk usage failed; will retry");

@@ -3,7 +3,7 @@ import type { Logger } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import { ensureMasqueradeRule, type PodNetwork } from '../runtime/namespace/network/pod-network.js';
 
-const retryMs = 10_000;
+const retryDelayMs = 10_000;
 
 export interface MasqueradeReconcilerOptions {
   readonly world: World;
@@ -19,7 +19,7 @@ export class MasqueradeReconciler {
   readonly #options: MasqueradeReconcilerOptions;
   readonly #watch: TableWatch;
   #writing: Promise<void> = Promise.resolve();
-  #retry: Timer | undefined;
+  #retryTimer: Timer | undefined;
 
   constructor(options: MasqueradeReconcilerOptions) {
     this.#options = options;
@@ -34,7 +34,7 @@ export class MasqueradeReconciler {
   async stop(): Promise<void> {
     this.#watch.stop();
     await this.#writing;
-    this.#retry?.cancel();
+    this.#retryTimer?.cancel();
   }
 
   async #writeRule(): Promise<void> {
@@ -44,7 +44,7 @@ export class MasqueradeReconciler {
       if (table !== undefined) this.#watch.watch(table, () => this.start());
     } catch (error) {
       log.warn({ error }, 'the rule with which pods reach other networks could not be written');
-      this.#retry = world.timers.setTimeout(() => this.start(), retryMs);
+      this.#retryTimer = world.timers.setTimeout(() => this.start(), retryDelayMs);
     }
   }
 }

@@ -3,9 +3,9 @@ import type { MachineUsage } from '../machine/machine.adapter.js';
 import type { Signal, Threshold } from './eviction.js';
 
 /** The node reports PIDPressure when more than this fraction of its PIDs is in use. */
-const processesShareMax = 0.9;
+const pidRatioMax = 0.9;
 
-export interface Pressure {
+export interface PressureCondition {
   readonly type: 'MemoryPressure' | 'DiskPressure' | 'PIDPressure';
   readonly status: 'True' | 'False' | 'Unknown';
   readonly reason: string;
@@ -20,16 +20,16 @@ export async function measurePressure(
     readonly use: MachineUsage;
     readonly thresholds: readonly Threshold[];
   },
-): Promise<Pressure[]> {
+): Promise<PressureCondition[]> {
   const { availableMemoryBytes, processes, processesMax } = dependencies.use;
   const thresholdBytesOf = (signal: Signal) =>
     dependencies.thresholds.find((threshold) => threshold.signal === signal)?.bytes ?? 0;
   const freeBytes = await readFreeDiskBytes(world, dependencies.dataDirectory);
   const share = processes === undefined || processesMax === undefined ? undefined : processes / processesMax;
   return [
-    pressure('MemoryPressure', availableMemoryBytes < thresholdBytesOf('memory.available')),
-    pressure('DiskPressure', freeBytes === undefined ? undefined : freeBytes < thresholdBytesOf('nodefs.available')),
-    pressure('PIDPressure', share === undefined ? undefined : share > processesShareMax),
+    buildCondition('MemoryPressure', availableMemoryBytes < thresholdBytesOf('memory.available')),
+    buildCondition('DiskPressure', freeBytes === undefined ? undefined : freeBytes < thresholdBytesOf('nodefs.available')),
+    buildCondition('PIDPressure', share === undefined ? undefined : share > pidRatioMax),
   ];
 }
 
@@ -58,7 +58,7 @@ const conditionTexts = {
   },
 };
 
-function pressure(type: Pressure['type'], isUnderPressure: boolean | undefined): Pressure {
+function buildCondition(type: PressureCondition['type'], isUnderPressure: boolean | undefined): PressureCondition {
   if (isUnderPressure === undefined) {
     const reason = `Kubelet${type.replace('Pressure', '')}NotMeasured`;
     return { type, status: 'Unknown', reason, message: 'kubelet cannot measure it here' };

@@ -78,9 +78,9 @@ export class NodeRoutes {
 
   async #requeueMissingRoutes(): Promise<void> {
     const installedRoutes = [...this.#installedRoutes];
-    const present = parseRoutes((await readText(this.#options.world, '/proc/net/route')) ?? '');
+    const kernelRoutes = parseRoutes((await readText(this.#options.world, '/proc/net/route')) ?? '');
     for (const [name, { cidr, via }] of installedRoutes) {
-      if (present.some((route) => route.cidr === cidr && route.via === via)) continue;
+      if (kernelRoutes.some((route) => route.cidr === cidr && route.via === via)) continue;
       this.#nodesMissingRoutes.add(name);
       this.#queue.add(name);
     }

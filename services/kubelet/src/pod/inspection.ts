@@ -5,7 +5,7 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import { type ProbeClient, socketProbes } from '../probes/client.js';
 import type { ContainerRuntime } from '../runtime/cri.js';
 
-const probeMsMax = 2_000;
+const probeTimeoutMs = 2_000;
 
 /**
  * Debug RPCs with which scenarios check conditions that can only be observed on a node:
@@ -31,7 +31,7 @@ export function createInspectionService(
           return toResponse({ failure: `${name} has no cluster IP with port ${requestedPort}` });
         const { ok, output } = await probeClient.http(
           { isSecure: false, host, port, path: '/', headers: {} },
-          probeMsMax,
+          probeTimeoutMs,
         );
         return toResponse(ok ? {} : { failure: output });
       },

@@ -19,17 +19,17 @@ import type { Backoff } from './containers/backoff.js';
 import { ContainerManager, failureRetryMs, type PreparedPod } from './containers/containers.js';
 import { unmetRetryMs } from './containers/image-puller.js';
 import { toLinuxSandboxConfig } from './containers/linux-config.js';
-import { roundOf } from './containers/restart-all.js';
+import { currentRoundOf } from './containers/restart-all.js';
 import { PodStopper, type PodStopperDependencies } from './containers/stop.js';
 import { notEnforcedReason } from './containers/unsupported.js';
-import { isTerminal, type MountedVolumes, type PodSyncState, reportedContainers } from './memory.js';
+import { isTerminal, type MountedVolumes, type PodSyncState, containerStatesFromStatus } from './memory.js';
 import { planPod } from './plan.js';
 import { updatePodTrace } from './pod-spans.js';
 import type { PodDns } from './sources/dns.js';
 import { type CertificateSource, ConfigError, type EnvSources } from './sources/env.js';
 import { LastKnownSources } from './sources/last-known.js';
 import { ObjectCache } from './sources/object-cache.js';
-import { runtimeHandlerOf } from './sources/runtime-class.js';
+import { resolveRuntimeHandler } from './sources/runtime-class.js';
 import { ServiceAccountTokens } from './sources/service-account-tokens.js';
 import { createEnvSources } from './sources/sources.js';
 import { msUntilActiveDeadline, graceMsOf, withUsedVolumes } from './spec.js';
@@ -48,7 +48,7 @@ import { hasRefreshedVolumes, setUpVolumes } from './volumes/volumes.js';
 const hasDirectory = (sandbox: PodSandbox | undefined): sandbox is PodSandbox => (sandbox?.directory ?? '') !== '';
 
 export interface PodManagerOptions
-  extends Pick<AdmissionDependencies, 'allocatable' | 'nodeName' | 'rejects'> {
+  extends Pick<AdmissionDependencies, 'allocatable' | 'nodeName' | 'isShuttingDown'> {
   readonly world: World;
   readonly log: Logger;
   readonly tracer?: Tracer;
@@ -99,8 +99,8 @@ export class PodManager {
     this.#tokens = new ServiceAccountTokens(options.world, options.client);
     this.#objectCache = new ObjectCache(options.world, options.client);
     this.#allocations = new Allocations(options.allocatable, (key) => options.queue.add(key));
-    const resizePending = (uid: string) => this.#allocations.pendingOf(uid);
-    this.#reporter = new StatusReporter({ ...options, resizePending });
+    const pendingResizeOf = (uid: string) => this.#allocations.pendingResizeOf(uid);
+    this.#reporter = new StatusReporter({ ...options, pendingResizeOf });
     const recordEvent: PodStopperDependencies['recordEvent'] = (...args) => this.#recordEvent(...args);
     this.#stopper = new PodStopper({ ...options, recordEvent });
     this.#admission = new Admission({ ...options, allocations: this.#allocations });
@@ -216,7 +216,7 @@ export class PodManager {
     if (existingState !== undefined) return existingState;
     const knownSinceMs = this.#options.world.clock.monotonicMs();
     const restartsProbes = hasFeature(this.#options.world, 'ChangeContainerStatusOnKubeletRestart');
-    const containers = restartsProbes ? new Map() : reportedContainers(pod);
+    const containers = restartsProbes ? new Map() : containerStatesFromStatus(pod);
     const podState: PodSyncState = { knownSinceMs, containers, terminationMessages: new Map() };
     this.#podStates.set(uid, podState);
     return podState;
@@ -281,7 +281,7 @@ export class PodManager {
       const { annotations = {} } = pod.metadata;
       podState.dns ??= await this.#resolveDnsConfig(pod);
       const linux = toLinuxSandboxConfig(pod, podState.dns);
-      const handler = await runtimeHandlerOf(pod, existingSandbox, this.#objectCache, podState.knownSinceMs);
+      const handler = await resolveRuntimeHandler(pod, existingSandbox, this.#objectCache, podState.knownSinceMs);
       const runtimeHandler = handler === '' ? {} : { runtimeHandler: handler };
       const config = { name, namespace, uid, hostNetwork, annotations, linux, ...runtimeHandler };
       sandbox = await this.#operations.run(() => runtime.RunPodSandbox(config));
@@ -300,9 +300,9 @@ export class PodManager {
       return { requeueAfterMs: unmetRetryMs };
     }
     const waitMs = await this.#syncContainers({ pod, podState, sandbox, volumes: volumes.directories });
-    const reportMs = await this.#reporter.reportWithoutBlocking(pod, podState, sandbox);
-    const refreshMs = Math.max(0, volumes.dueMs - this.#options.world.clock.monotonicMs());
-    const requeueAfterMs = Math.min(waitMs, refreshMs, reportMs);
+    const reportDelayMs = await this.#reporter.reportWithoutBlocking(pod, podState, sandbox);
+    const refreshDelayMs = Math.max(0, volumes.dueMs - this.#options.world.clock.monotonicMs());
+    const requeueAfterMs = Math.min(waitMs, refreshDelayMs, reportDelayMs);
     return Number.isFinite(requeueAfterMs) ? { requeueAfterMs } : undefined;
   }
 
@@ -313,22 +313,22 @@ export class PodManager {
   }
 
   /** Performs the plan for the pod's containers. Returns the delay until the next check. */
-  async #syncContainers(prepared: PreparedPod): Promise<number> {
-    const { pod, podState, sandbox } = prepared;
-    const runs = await this.#applyRestartAll(prepared);
+  async #syncContainers(preparedPod: PreparedPod): Promise<number> {
+    const { pod, podState, sandbox } = preparedPod;
+    const runs = await this.#applyRestartAll(preparedPod);
     let waitMs = Number.POSITIVE_INFINITY;
     for (const action of planPod(pod, viewsOf(pod, podState, runs), sandbox.attempt))
       if (action.do === 'complete') await this.#stopper.stopAll(pod, sandbox);
-      else waitMs = Math.min(waitMs, await this.#containerManager.perform(prepared, action));
+      else waitMs = Math.min(waitMs, await this.#containerManager.perform(preparedPod, action));
     return waitMs;
   }
 
   /** Handles exits between the last plan and the status write that made the pod terminal. */
-  async #finishContainers(prepared: PreparedPod): Promise<void> {
-    const { pod, podState, sandbox } = prepared;
+  async #finishContainers(preparedPod: PreparedPod): Promise<void> {
+    const { pod, podState, sandbox } = preparedPod;
     const runs = await listRuns(this.#options.runtime, sandbox);
     for (const action of planPod(pod, viewsOf(pod, podState, runs), sandbox.attempt))
-      if (action.do === 'finish') await this.#containerManager.perform(prepared, action);
+      if (action.do === 'finish') await this.#containerManager.perform(preparedPod, action);
   }
 
   /**
@@ -337,7 +337,7 @@ export class PodManager {
    */
   async #applyRestartAll({ pod, podState, sandbox }: PreparedPod): Promise<Runs> {
     const runs = await listRuns(this.#options.runtime, sandbox);
-    const { roundNumber, outdatedRuns, isNew } = roundOf(pod, podState, runs);
+    const { roundNumber, outdatedRuns, isNew } = currentRoundOf(pod, podState, runs);
     const isRoundReported = podState.round === roundNumber;
     podState.round = roundNumber;
     if (!isNew) return runs;
@@ -367,8 +367,8 @@ export class PodManager {
     const needsPeriodicSync = hasRefreshedVolumes(pod) || (await csi?.areIntact(sandbox.uid)) !== undefined;
     const syncMs = needsPeriodicSync ? timingsOf(world).volumeSyncMs : Number.POSITIVE_INFINITY;
     // Wait at least `apiWaitMs`: a token that cannot be renewed stays overdue, which would cause a busy loop.
-    const renewMs = Math.max(apiWaitMs, this.#tokens.refreshInMs(sandbox.uid));
-    const dueMs = world.clock.monotonicMs() + Math.min(syncMs, renewMs);
+    const renewDelayMs = Math.max(apiWaitMs, this.#tokens.refreshInMs(sandbox.uid));
+    const dueMs = world.clock.monotonicMs() + Math.min(syncMs, renewDelayMs);
     podState.mountedVolumes = { directories, dueMs, inputs };
     return podState.mountedVolumes;
   }

@@ -1,6 +1,6 @@
 import type { Pod, ResourceRequirements } from '@kubelab/api';
 import type { StepCause } from '@kubelab/telemetry';
-import { type ProbeRun, type ProberDependencies, resumedRun } from '../probes/prober.js';
+import { type ProbeRun, type ProberDependencies, resumeProbes } from '../probes/prober.js';
 import type { Image } from '../runtime/process/images.js';
 import type { PodTrace } from './pod-spans.js';
 import type { PodDns } from './sources/dns.js';
@@ -61,7 +61,7 @@ export interface MountedVolumes {
 export interface RunningPull {
   readonly image: string;
   readonly startedMs: number;
-  /** The number of progress events so far, which is the next index into `progressAtMs` (image-puller.ts). */
+  /** The number of progress events so far, which is the next index into `progressDelaysMs` (image-puller.ts). */
   progressEvents: number;
   outcome?: { readonly image: Image; readonly endedMs: number } | { readonly error: unknown };
   readonly ended: Promise<void>;
@@ -113,7 +113,7 @@ export function isTerminal({ status, metadata }: Pod, podState: PodSyncState): b
 }
 
 /** Restores probe results from the pod's status, so that ready pods stay ready across a kubelet restart. */
-export function reportedContainers(pod: Pod): Map<string, ContainerSyncState> {
+export function containerStatesFromStatus(pod: Pod): Map<string, ContainerSyncState> {
   const { initContainerStatuses = [], containerStatuses = [], conditions = [] } = pod.status ?? {};
   // A pod whose node was lost has to pass its readiness probes again.
   const isPodReady = conditions.some(({ type, status }) => type === 'Ready' && status === 'True');
@@ -123,7 +123,7 @@ export function reportedContainers(pod: Pod): Map<string, ContainerSyncState> {
     if (container === undefined || started !== true) continue;
     const id = containerID.replace('kubelab://', '');
     states.set(name, {
-      run: resumedRun(id, container, ready && isPodReady ? ['startup', 'readiness'] : ['startup']),
+      run: resumeProbes(id, container, ready && isPodReady ? ['startup', 'readiness'] : ['startup']),
     });
   }
   return states;

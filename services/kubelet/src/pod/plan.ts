@@ -1,14 +1,14 @@
 import type { Container, Pod } from '@kubelab/api';
 import { type ContainerStatus, sandboxAttemptAnnotation } from '../runtime/cri.js';
-import { restartsAll } from './containers/restart-all.js';
-import { isSidecar, restarts } from './containers/restart-policy.js';
+import { triggersRestartAll } from './containers/restart-all.js';
+import { isSidecar, shouldRestart } from './containers/restart-policy.js';
 import { type ContainerView, unfinishedInitContainer } from './status/status.js';
 
 /**
  * The number of runs (executions) retained per container: the latest, and the one before it for `kubectl logs
  * --previous`.
  */
-const retainedRuns = 2;
+const retainedRunsMax = 2;
 
 /** An action that brings a pod closer to its spec. */
 export type PodAction =
@@ -42,14 +42,14 @@ export function planPod(
   const runsOf = ({ name }: Container) => views.get(name)?.runs ?? [];
   // Leave out the containers that have not started since the last RestartAllContainers action.
   const viewsInRound = new Map([...views].filter(([, { isOutdated }]) => !isOutdated));
-  const plan = (group: readonly Container[], valid: typeof views = viewsInRound) =>
+  const planGroup = (group: readonly Container[], valid: typeof views = viewsInRound) =>
     group.flatMap((container) =>
       valid.has(container.name)
         ? planContainer(pod, container, runsOf(container))
         : planFreshStart(container, runsOf(container)),
     );
   // Ephemeral containers may be added at any time, and no other container waits for them (KEP-277).
-  const ephemeralActions = plan(ephemeralContainers);
+  const ephemeralActions = planGroup(ephemeralContainers);
   const isComplete = containers.every((container) =>
     isFinished(pod, container, viewsInRound.get(container.name)?.runs[0]),
   );
@@ -59,11 +59,11 @@ export function planPod(
   const nextInitContainer = unfinishedInitContainer(pod, initViews);
   if (nextInitContainer !== undefined) {
     const earlierInitContainers = initContainers.slice(0, initContainers.indexOf(nextInitContainer));
-    return [...ephemeralActions, ...plan(earlierInitContainers.filter(isSidecar)), ...plan([nextInitContainer], initViews)];
+    return [...ephemeralActions, ...planGroup(earlierInitContainers.filter(isSidecar)), ...planGroup([nextInitContainer], initViews)];
   }
   // A completed pod stops its sidecars before it reports its completion.
-  if (isComplete) return [...ephemeralActions, ...plan(containers), { do: 'complete' }];
-  return [...ephemeralActions, ...plan([...initContainers.filter(isSidecar), ...containers])];
+  if (isComplete) return [...ephemeralActions, ...planGroup(containers), { do: 'complete' }];
+  return [...ephemeralActions, ...planGroup([...initContainers.filter(isSidecar), ...containers])];
 }
 
 /** Leaves out the containers whose latest run exited in an earlier sandbox. */
@@ -83,16 +83,16 @@ function withoutEarlierSandboxes(
  */
 function planFreshStart(container: Container, runs: readonly ContainerStatus[]): PodAction[] {
   const [run] = runs;
-  const backoffFields = run !== undefined && restartsAll(container, run) ? { after: run } : {};
+  const backoffFields = run !== undefined && triggersRestartAll(container, run) ? { after: run } : {};
   return [
-    ...removalsOf(container, runs),
+    ...planRemovals(container, runs),
     { do: 'start', container, attempt: (run?.attempt ?? -1) + 1, ...backoffFields },
   ];
 }
 
 function planContainer(pod: Pod, container: Container, runs: readonly ContainerStatus[]): PodAction[] {
   const [run] = runs;
-  const removals = removalsOf(container, runs);
+  const removals = planRemovals(container, runs);
   if (run === undefined) return [{ do: 'start', container, attempt: 0 }];
   if (run.state === 'CONTAINER_RUNNING') return [...removals, { do: 'check', container, run }];
   // The previous kubelet created the container, but exited before it could start it.
@@ -102,10 +102,10 @@ function planContainer(pod: Pod, container: Container, runs: readonly ContainerS
   return [...removals, { do: 'start', container, attempt: run.attempt + 1, after: run }];
 }
 
-const removalsOf = (container: Container, runs: readonly ContainerStatus[]): PodAction[] =>
-  runs.slice(retainedRuns).map((run) => ({ do: 'remove', container, run }));
+const planRemovals = (container: Container, runs: readonly ContainerStatus[]): PodAction[] =>
+  runs.slice(retainedRunsMax).map((run) => ({ do: 'remove', container, run }));
 
 /** Whether the container has exited and is not restarted. */
 function isFinished(pod: Pod, container: Container, run: ContainerStatus | undefined): boolean {
-  return run?.state === 'CONTAINER_EXITED' && !restarts(pod, container, run);
+  return run?.state === 'CONTAINER_EXITED' && !shouldRestart(pod, container, run);
 }

@@ -35,7 +35,7 @@ export function updatePodTrace(podTrace: PodTrace, trace: Traceparent | undefine
  * Starts a span for a container operation. Its error message is redacted, because output of the runtime or a
  * probe may contain secrets.
  */
-export function podSpan(
+export function startPodSpan(
   tracer: Tracer | undefined,
   name: string,
   pod: Pod,

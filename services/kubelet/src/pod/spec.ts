@@ -77,7 +77,7 @@ export function mountsOf(
     const directory = directories.get(name);
     if (directory === undefined) return [];
     const relativePath = subPathOf(mount, envs);
-    const propagation = propagations[mountPropagation];
+    const propagation = criPropagationModes[mountPropagation];
     const isRecursive =
       recursiveReadOnly === 'Enabled' ||
       (recursiveReadOnly === 'IfPossible' && features.recursiveReadOnlyMounts === true);
@@ -93,7 +93,7 @@ export function mountsOf(
   });
 }
 
-const propagations: Readonly<Record<string, Mount['propagation']>> = {
+const criPropagationModes: Readonly<Record<string, Mount['propagation']>> = {
   Bidirectional: 'PROPAGATION_BIDIRECTIONAL',
   HostToContainer: 'PROPAGATION_HOST_TO_CONTAINER',
 };

@@ -5,19 +5,19 @@
  * removal of the same resource.
  */
 export class PendingOperations {
-  readonly #pending = new Set<Promise<unknown>>();
+  readonly #operations = new Set<Promise<unknown>>();
   #isClosed = false;
 
   run<T>(startOperation: () => Promise<T>): Promise<T> {
     if (this.#isClosed) return new Promise(() => undefined);
-    const operation = startOperation().finally(() => this.#pending.delete(operation));
-    this.#pending.add(operation);
+    const operation = startOperation().finally(() => this.#operations.delete(operation));
+    this.#operations.add(operation);
     return operation;
   }
 
   /** Resolves when all started work has succeeded or failed. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    await Promise.allSettled(this.#pending);
+    await Promise.allSettled(this.#operations);
   }
 }

@@ -31,7 +31,7 @@ const workers = 128;
  * The interval of Kubernetes' pod lifecycle event generator. Container exits that the runtime reports are
  * handled without this delay, except in strict mode, which imitates Kubernetes' timing.
  */
-const relistMs = 1_000;
+const relistIntervalMs = 1_000;
 const unsyncedRetryMs = 100;
 
 export interface PodSyncLoopOptions
@@ -53,7 +53,7 @@ export interface PodSyncLoopOptions
   /** The folder of static pods. If undefined, static pods are disabled. */
   readonly manifestDirectory: string | undefined;
   /** Whether the node rejects new pods. */
-  readonly rejects?: () => boolean;
+  readonly isShuttingDown?: () => boolean;
   readonly metrics?: KubeletMetrics;
   /** Called with the ids of the containers that have started since the last check. */
   readonly started?: (ids: readonly string[]) => void;
@@ -77,7 +77,7 @@ export class PodSyncLoop {
   readonly #staticPods: StaticPods;
   readonly #nodeLogs: NodeLogs | undefined;
   #containerStates = new Map<string, string>();
-  #relisting = false;
+  #isRelisting = false;
   #hasRelisted = false;
   /** Time when each pod that does not run yet was first seen, by uid. */
   readonly #firstSeenAtMs = new Map<string, number>();
@@ -159,13 +159,13 @@ export class PodSyncLoop {
       const startedMs = world.clock.monotonicMs();
       const result = await this.manager.reconcile(key, context);
       const seconds = (world.clock.monotonicMs() - startedMs) / 1000;
-      this.#options.metrics?.podWorker.observe({ operation_type: 'sync' }, seconds);
+      this.#options.metrics?.podWorkerDuration.observe({ operation_type: 'sync' }, seconds);
       return result;
     };
     void runWorkers(this.#queue, reconcile, { workers, log, name: 'kubelet', ...traced });
     if (!world.isStrict)
       runtime.GetContainerEvents(({ namespace, name }) => this.#queue.add(`${namespace}/${name}`));
-    this.#timer = world.timers.setInterval(() => void this.#relist(), relistMs);
+    this.#timer = world.timers.setInterval(() => void this.#relist(), relistIntervalMs);
   }
 
   /** Pods keep running. No container is started after this resolves. */
@@ -183,8 +183,8 @@ export class PodSyncLoop {
    * pod lifecycle event generator.
    */
   async #relist(): Promise<void> {
-    if (this.#relisting) return;
-    this.#relisting = true;
+    if (this.#isRelisting) return;
+    this.#isRelisting = true;
     const { runtime, log, world, metrics } = this.#options;
     const startedMs = world.clock.monotonicMs();
     try {
@@ -204,12 +204,12 @@ export class PodSyncLoop {
       if (newlyRunningEntries.length > 0) this.#options.started?.(newlyRunningEntries.map(([id]) => id));
       this.#containerStates = currentStates;
       this.#hasRelisted = true;
-      metrics?.relist.observe({}, (world.clock.monotonicMs() - startedMs) / 1000);
+      metrics?.relistDuration.observe({}, (world.clock.monotonicMs() - startedMs) / 1000);
       await this.#nodeLogs?.update(this.pods(), sandboxes, containers);
     } catch (error) {
       log.error({ error }, 'the check of the containers failed; will retry');
     } finally {
-      this.#relisting = false;
+      this.#isRelisting = false;
     }
   }
 
@@ -222,7 +222,7 @@ export class PodSyncLoop {
     const seenMs = this.#firstSeenAtMs.get(uid);
     if (phase === 'Pending' || seenMs === undefined) return;
     this.#firstSeenAtMs.delete(uid);
-    if (phase === 'Running') this.#options.metrics?.podStart.observe({}, (nowMs - seenMs) / 1000);
+    if (phase === 'Running') this.#options.metrics?.podStartDuration.observe({}, (nowMs - seenMs) / 1000);
   }
 
   /**

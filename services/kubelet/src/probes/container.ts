@@ -18,7 +18,7 @@ export function probesOf(container: Container): [ProbeKind, Probe][] {
   return optionalProbes.flatMap(([kind, probe]): [ProbeKind, Probe][] => (probe === undefined ? [] : [[kind, probe]]));
 }
 
-export function portOf(container: Container, port: number | string): number {
+export function resolveContainerPort(container: Container, port: number | string): number {
   if (typeof port === 'number') return port;
   return container.ports?.find(({ name }) => name === port)?.containerPort ?? Number(port);
 }

@@ -1,6 +1,6 @@
 import { GrpcChannel, GrpcError, grpcCode } from '@kubelab/wire/grpc';
 import { choice, message, text } from '@kubelab/wire/protobuf';
-import { type ProbeResult, probeTimeout } from './probe.adapter.js';
+import { type ProbeResult, startProbeTimeout } from './probe.adapter.js';
 
 const responseBytesMax = 4_096;
 /**
@@ -37,18 +37,18 @@ export function grpcProbe(
       channel.destroy();
       resolve({ ok, output });
     };
-    const cancelTimeout = probeTimeout(timeoutMs, () =>
+    const cancelTimeout = startProbeTimeout(timeoutMs, () =>
       finish(false, `timeout: failed to connect service "${host}:${port}" within ${timeoutMs / 1000}s`),
     );
     channel.call(healthCheckMethod, { service }, timeoutMs + deadlineMarginMs).then(
       ({ status }) =>
         status === 'SERVING' ? finish(true, '') : finish(false, `service unhealthy (responded with "${status}")`),
-      (error: Error) => finish(false, `error: ${reasonOf(error)}`),
+      (error: Error) => finish(false, `error: ${describeProbeError(error)}`),
     );
   });
 }
 
-function reasonOf(error: Error): string {
+function describeProbeError(error: Error): string {
   if (!(error instanceof GrpcError)) return `health rpc probe failed: ${error.message}`;
   if (error.code === grpcCode.unimplemented) return 'this server does not implement the grpc health protocol';
   return `health rpc probe failed: grpc status ${error.code}: ${error.message}`;

@@ -1,6 +1,6 @@
 import type { Container, HTTPGetAction } from '@kubelab/api';
 import { type ProbeClient, socketProbes } from './client.js';
-import { portOf } from './container.js';
+import { resolveContainerPort } from './container.js';
 import type { ProbeResult } from './probe.adapter.js';
 
 /** Sends the HTTP request of a probe or hook. With HTTPS, any certificate is accepted, as in Kubernetes. */
@@ -14,7 +14,7 @@ export function httpGetOnce(
   const target = {
     isSecure: scheme === 'HTTPS',
     host: host || options.podIp,
-    port: portOf(options.container, port),
+    port: resolveContainerPort(options.container, port),
     path: escapePath(path.startsWith('/') ? path : `/${path}`),
     headers: { 'User-Agent': options.userAgent, Accept: '*/*', ...probeHeaders },
   };

@@ -2,7 +2,7 @@ import { minorOf, type Probe, type Versioned } from '@kubelab/api';
 import { messageOf } from '@kubelab/world/helpers';
 import type { ContainerRuntime } from '../runtime/cri.js';
 import { type ProbeClient, socketProbes } from './client.js';
-import { type HookTarget, portOf } from './container.js';
+import { type HookTarget, resolveContainerPort } from './container.js';
 import { httpGetOnce } from './http-get.js';
 import type { ProbeResult } from './probe.adapter.js';
 
@@ -28,7 +28,7 @@ export async function probeOnce(
         client,
       );
     if (tcpSocket !== undefined) {
-      const port = portOf(container, tcpSocket.port);
+      const port = resolveContainerPort(container, tcpSocket.port);
       return await client.tcp({ host: tcpSocket.host || podIp, port }, timeoutMs);
     }
     const { exitCode, output, timedOut } = await runtime.ExecSync(

@@ -11,7 +11,7 @@ const realWorld = createRealWorld({ host: 'probes' });
  * Starts a timeout that does not count time in which the kubelet itself was not running, so that a delayed
  * kubelet does not fail the container's probe.
  */
-export function probeTimeout(timeoutMs: number, onTimeout: () => void): () => void {
+export function startProbeTimeout(timeoutMs: number, onTimeout: () => void): () => void {
   const timer = setObservedTimeout(realWorld, timeoutMs, onTimeout);
   return () => timer.cancel();
 }
@@ -47,7 +47,7 @@ const bodyBytesMax = 10 * 1024;
  */
 export async function httpProbe(target: HttpTarget, timeoutMs: number): Promise<ProbeResult> {
   const timeout = new AbortController();
-  const cancelTimeout = probeTimeout(timeoutMs, () => timeout.abort());
+  const cancelTimeout = startProbeTimeout(timeoutMs, () => timeout.abort());
   try {
     return await getWithRedirects(target, timeout.signal);
   } finally {
@@ -63,7 +63,7 @@ async function getWithRedirects(target: HttpTarget, signal: AbortSignal): Promis
   const initialUrl = new URL(origin);
   let url = initialUrl;
   let path = target.path;
-  for (let redirects = 0; ; redirects += 1) {
+  for (let redirectCount = 0; ; redirectCount += 1) {
     const port = Number(url.port) || (url.protocol === 'https:' ? 443 : 80);
     const requestUrl = `${url.protocol}//${url.hostname}:${port}${path}`;
     try {
@@ -80,7 +80,7 @@ async function getWithRedirects(target: HttpTarget, signal: AbortSignal): Promis
         const ok = code >= 200 && code < 400;
         return { ok, hasResponse: true, output: ok ? '' : `HTTP probe failed with statuscode: ${code}` };
       }
-      if (redirects + 1 === redirectsMax) return failureResult(requestUrl, `stopped after ${redirectsMax} redirects`);
+      if (redirectCount + 1 === redirectsMax) return failureResult(requestUrl, `stopped after ${redirectsMax} redirects`);
       [url, path] = [redirectUrl, `${redirectUrl.pathname}${redirectUrl.search}`];
     } catch (thrown) {
       const error = thrown instanceof Error ? thrown : new Error(String(thrown));
@@ -146,7 +146,7 @@ export function tcpProbe(
       socket.destroy();
       resolve(result);
     };
-    const cancelTimeout = probeTimeout(timeoutMs, () =>
+    const cancelTimeout = startProbeTimeout(timeoutMs, () =>
       finish({ ok: false, output: `dial tcp ${target.host}:${target.port}: i/o timeout` }),
     );
     socket.on('error', (error) =>

@@ -41,13 +41,13 @@ export interface ProbeRun {
 }
 
 /**
- * Rebuilds a container's probe state after a kubelet restart. The probes in `passing` start out as
+ * Rebuilds a container's probe state after a kubelet restart. The probes in `passingKinds` start out as
  * successful.
  */
-export function resumedRun(id: string, container: Container, passing: readonly ProbeKind[]): ProbeRun {
+export function resumeProbes(id: string, container: Container, passingKinds: readonly ProbeKind[]): ProbeRun {
   const counters = new Map<ProbeKind, ProbeState>();
   for (const [kind, probe] of probesOf(container))
-    if (passing.includes(kind))
+    if (passingKinds.includes(kind))
       counters.set(kind, { counter: new ProbeCounter(probe, true), dueMs: 0, busy: false });
   return { id, counters };
 }

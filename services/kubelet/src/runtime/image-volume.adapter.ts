@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { cp, lstat, realpath } from 'node:fs/promises';
 import { messageOf } from '@kubelab/world/helpers';
 import { type Mount, RuntimeError } from './cri.js';
-import { pathWithin } from './namespace/image/within.adapter.js';
+import { hostPathInRoot } from './namespace/image/within.adapter.js';
 import type { Image, ImageCatalogue } from './process/images.js';
 
 const mountError = (reference: string, reason: string) =>
@@ -19,7 +19,7 @@ export async function resolveImageVolumeFolder(
   if (image === undefined) throw mountError(reference, 'the image is gone');
   const top = image.rootfs ?? image.folder;
   if (top === undefined) throw mountError(reference, 'this node has only a stand-in for it, without its files');
-  const resolvedPath = await pathWithin(await realpath(top), Buffer.from(subPath).toString('latin1'));
+  const resolvedPath = await hostPathInRoot(await realpath(top), Buffer.from(subPath).toString('latin1'));
   const isFolder = resolvedPath && isUtf8(resolvedPath) && (await lstat(resolvedPath).catch(() => undefined))?.isDirectory();
   if (!isFolder) throw mountError(reference, `the subPath "${subPath}" is not a folder of the image`);
   return resolvedPath.toString();

@@ -75,7 +75,7 @@ export class LogWriterProcess {
       outputPath: `${this.#dataDirectory}/logs/writer.err`,
       detached: true,
     });
-    this.#writer = await processes.reference(child.pid);
+    this.#writer = await processes.referenceOf(child.pid);
     if (this.#writer !== undefined)
       await writeRecord(this.#world, recordPathOf(this.#dataDirectory), this.#writer);
   }

@@ -1,7 +1,7 @@
 import type { ContainerFile } from './container-file.js';
 import type { PodSandbox } from './cri.js';
 import type { Inventory } from './inventory.js';
-import { readAnonymousBytes, processTable, proportionalAnonymousBytes } from './process/proc.adapter.js';
+import { readAnonymousBytes, readProcessTable, readProportionalAnonymousBytes } from './process/proc.adapter.js';
 import { processTreeOf } from './process/stats.js';
 
 interface ProcessControl {
@@ -28,13 +28,13 @@ export async function killOverMemoryLimit<Sandbox extends PodSandbox>(
 ): Promise<void> {
   const limitOf = ({ config }: ContainerFile) => config.linux?.resources.memoryLimitInBytes ?? 0;
   const limitedContainers = inventory.runningContainers().filter(([, file]) => limitOf(file) > 0);
-  const table = limitedContainers.length === 0 ? undefined : await processTable();
+  const table = limitedContainers.length === 0 ? undefined : await readProcessTable();
   if (table === undefined) return;
   const killLargestIfOverLimit = async (group: readonly MemoryUsage[], limitBytes: number) => {
     const [largestContainer] = group.toSorted((a, b) => b.bytes - a.bytes);
     if (largestContainer === undefined || group.reduce((sum, { bytes }) => sum + bytes, 0) <= limitBytes) return false;
     // The sum counts shared pages once per process, so confirm it with the proportional set size.
-    if ((await proportionalAnonymousBytes(group.flatMap(({ pids }) => pids))) <= limitBytes) return false;
+    if ((await readProportionalAnonymousBytes(group.flatMap(({ pids }) => pids))) <= limitBytes) return false;
     const currentFile = inventory.findContainer(largestContainer.id);
     if (currentFile === undefined || currentFile.exitCode !== undefined) return true;
     await inventory.save(largestContainer.id, { ...currentFile, oomKilled: true });

@@ -11,7 +11,7 @@ import { type LocalRuntime, RuntimeByHandler } from './by-handler.js';
 import type { PodSandbox } from './cri.js';
 import { LogWriterProcess } from './log-writer.js';
 import type { RegistrySettings } from './namespace/image/images.js';
-import { packetFilterProblem } from './namespace/network/packet-filter.js';
+import { findPacketFilterProblem } from './namespace/network/packet-filter.js';
 import type { PodNetwork } from './namespace/network/pod-network.js';
 import { nodeResourceNames } from './namespace/records.js';
 import { NamespaceRuntime } from './namespace/runtime.js';
@@ -91,10 +91,10 @@ export async function openRuntime(options: RuntimeOptions): Promise<OpenRuntime>
   const { runtime: name, dataDirectory, podCidr, serviceCidr, clusterCidr } = options;
   const podNetwork = { name: nodeResourceNames(dataDirectory).bridge, podCidr, serviceCidr, clusterCidr };
   if (options.runtimeSocket !== undefined) {
-    const remote = await openRemoteNode({ ...options, socket: options.runtimeSocket });
+    const remoteNode = await openRemoteNode({ ...options, socket: options.runtimeSocket });
     return {
-      ...remote,
-      handlers: remote.handlers.map((handler) => describeHandler(handler.name, handler.features)),
+      ...remoteNode,
+      handlers: remoteNode.handlers.map((handler) => describeHandler(handler.name, handler.features)),
       conditions: [],
       podNetwork,
     };
@@ -117,7 +117,7 @@ export async function openRuntime(options: RuntimeOptions): Promise<OpenRuntime>
   const { runtime, unlimited, ociRuntime } = await openBothRuntimes(options);
   const conditions = [
     buildLimitsCondition(unlimited, options.log),
-    policiesCondition(await packetFilterProblem(options.world), options.log),
+    buildPolicyCondition(await findPacketFilterProblem(options.world), options.log),
   ];
   const features = {
     userNamespaces: hasIdsForPods(userIdCount()),
@@ -176,7 +176,7 @@ async function openBothRuntimes(
     registries,
     shared: { ...sharedState, ownsSandbox: (sandbox) => !isProcessPod(sandbox) },
   });
-  const processes = await openProcessRuntime({
+  const processRuntime = await openProcessRuntime({
     ...options,
     shared: { ...sharedState, ownsSandbox: isProcessPod },
     addressDevice: nodeResourceNames(dataDirectory).bridge,
@@ -187,14 +187,14 @@ async function openBothRuntimes(
     ['', namespaceRuntime],
     ['namespace', namespaceRuntime],
     [defaultHandler, namespaceRuntime],
-    ['process', processes],
+    ['process', processRuntime],
   ]);
   const { unlimited, ociRuntime } = namespaceRuntime;
   return { runtime: await RuntimeByHandler.open(handlers), unlimited, ociRuntime };
 }
 
 /** Reports whether NetworkPolicies apply to connections between pods. kube-proxy reads it. */
-function policiesCondition(problem: string | undefined, log: Logger): RuntimeCondition {
+function buildPolicyCondition(problem: string | undefined, log: Logger): RuntimeCondition {
   const type = packetFilterCondition;
   if (problem === undefined)
     return {

@@ -23,13 +23,13 @@ const recordsFolderOf = ({ rootfs = '', imageRef = '' }: Image) =>
 export const credentialsHash = ({ username, password }: AuthConfig): string =>
   hashOf(`${username}:${password}`);
 
-async function recordsOf({ disk }: World, image: Image): Promise<string[]> {
+async function listRecords({ disk }: World, image: Image): Promise<string[]> {
   return (await disk.exists(recordsFolderOf(image))) ? disk.list(recordsFolderOf(image)) : [];
 }
 
 export async function recordPull(world: World, image: Image, auth: AuthConfig | undefined): Promise<void> {
   const recordName = auth === undefined ? anonymousRecord : credentialsHash(auth);
-  const records = await recordsOf(world, image);
+  const records = await listRecords(world, image);
   if (records.includes(recordName) || records.length >= recordsMax) return;
   // Each record is an empty folder, because creating a folder is safe when several nodes do it concurrently.
   await world.disk.makeDirectory(`${recordsFolderOf(image)}/${recordName}`);
@@ -37,6 +37,6 @@ export async function recordPull(world: World, image: Image, auth: AuthConfig | 
 
 /** Adds `pulledWith`, unless the image is public or no pod has pulled it. */
 export async function withPullRecords(world: World, image: Image): Promise<Image> {
-  const pulledWith = await recordsOf(world, image);
+  const pulledWith = await listRecords(world, image);
   return pulledWith.length === 0 || pulledWith.includes(anonymousRecord) ? image : { pulledWith, ...image };
 }

@@ -7,7 +7,7 @@ import { readText } from './process/files.js';
  * the machine's boot id. The start time (field 22 of proc(5), counted from the boot) and the boot id
  * distinguish a process from later ones with the same pid.
  */
-export async function recordedProcess(world: World, path: string): Promise<ProcessReference | undefined> {
+export async function readRecordedProcess(world: World, path: string): Promise<ProcessReference | undefined> {
   const text = (await readText(world, path)) ?? '';
   const pid = Number.parseInt(text, 10);
   const fields = text
@@ -15,7 +15,7 @@ export async function recordedProcess(world: World, path: string): Promise<Proce
     .trim()
     .split(/\s+/);
   if (!Number.isInteger(pid)) return undefined;
-  const reference = await world.processes.reference(pid);
+  const reference = await world.processes.referenceOf(pid);
   // `fields` starts at field 3, so index 19 is the start time. The last element is the boot id.
   return reference?.startToken === `${fields.at(-1)}/${fields[19]}` ? reference : undefined;
 }

@@ -22,18 +22,18 @@ export interface CadvisorDependencies extends NetworkDependencies {
  */
 export class Cadvisor {
   readonly #dependencies: CadvisorDependencies;
-  readonly #podNetworks;
+  readonly #readPodTraffic;
   #hardware: Hardware | undefined;
   #folderSizes = new Map<string, { readonly atMs: number; readonly bytes: number }>();
   #pendingScrape: Promise<string> | undefined;
 
   constructor(dependencies: CadvisorDependencies) {
     this.#dependencies = dependencies;
-    this.#podNetworks = createPodTrafficReader(dependencies);
+    this.#readPodTraffic = createPodTrafficReader(dependencies);
   }
 
   /** Concurrent requests share one measurement. */
-  page(): Promise<string> {
+  scrape(): Promise<string> {
     this.#pendingScrape ??= this.#measure().finally(() => {
       this.#pendingScrape = undefined;
     });
@@ -58,7 +58,7 @@ export class Cadvisor {
         folderBytes === undefined ? undefined : folderBytes + (details?.writableLayerBytes ?? 0);
       return [{ namespace: pod.namespace, pod: pod.name, image, startedAtMs, diskBytes, ...use, ...details }];
     });
-    const traffic = await this.#podNetworks();
+    const traffic = await this.#readPodTraffic();
     const networks = (traffic ?? []).flatMap(({ podSandboxId: id, interfaces }): CadvisorNetwork[] => {
       const pod = pods.get(id);
       return pod === undefined ? [] : [{ id, namespace: pod.namespace, pod: pod.name, interfaces }];

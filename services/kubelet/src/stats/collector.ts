@@ -86,8 +86,8 @@ export class StatsCollector {
     const stats = await runtime.ListContainerStats({ withPressure: hasFeature(world, 'KubeletPSI') });
     const statuses = new Map((await runtime.ListContainers()).map((status) => [status.id, status]));
     const kubeletUsage = isSimulated ? { cpuNanoSeconds: 0, memoryBytes: 0 } : readProcessUsage();
-    const present = new Set(['', ...stats.map(({ id }) => id)]);
-    for (const id of this.#cpuSamples.keys()) if (!present.has(id)) this.#cpuSamples.delete(id);
+    const currentIds = new Set(['', ...stats.map(({ id }) => id)]);
+    for (const id of this.#cpuSamples.keys()) if (!currentIds.has(id)) this.#cpuSamples.delete(id);
     const pods = sandboxes.map(({ id: uid, namespace, name, createdAtMs }): PodUsage => {
       const containers = stats
         .filter(({ podSandboxId }) => podSandboxId === uid)

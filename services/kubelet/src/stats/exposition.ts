@@ -13,11 +13,11 @@ export function formatMetricFamily(
   help: string,
   samples: readonly Sample[],
 ): string[] {
-  const quoted = (text: string) => `"${text.replace(/[\\"]/g, '\\$&').replaceAll('\n', '\\n')}"`;
+  const quote = (text: string) => `"${text.replace(/[\\"]/g, '\\$&').replaceAll('\n', '\\n')}"`;
   const formatSample = ({ labels, value }: Sample) => {
     const labelPairs = Object.keys(labels)
       .sort()
-      .map((key) => `${key}=${quoted(labels[key] ?? '')}`);
+      .map((key) => `${key}=${quote(labels[key] ?? '')}`);
     return `${name}${labelPairs.length === 0 ? '' : `{${labelPairs.join(',')}}`} ${value}`;
   };
   return [`# HELP ${name} ${help}`, `# TYPE ${name} ${type}`, ...samples.map(formatSample)];

@@ -10,19 +10,19 @@ const shortBuckets = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 /** Metrics of the kubelet's own work, with Kubernetes' names. */
 export class KubeletMetrics {
   readonly #metrics = new Metrics();
-  readonly podStart: Histogram = this.#metrics.histogram(
+  readonly podStartDuration: Histogram = this.#metrics.histogram(
     'kubelet_pod_start_duration_seconds',
     'Time from when the kubelet first sees a pod until it runs.',
     [],
     startBuckets,
   );
-  readonly podWorker: Histogram = this.#metrics.histogram(
+  readonly podWorkerDuration: Histogram = this.#metrics.histogram(
     'kubelet_pod_worker_duration_seconds',
     'Duration of one sync of a pod.',
     ['operation_type'],
     shortBuckets,
   );
-  readonly relist: Histogram = this.#metrics.histogram(
+  readonly relistDuration: Histogram = this.#metrics.histogram(
     'kubelet_pleg_relist_duration_seconds',
     'Duration of one check of all containers.',
     [],

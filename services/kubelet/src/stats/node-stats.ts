@@ -46,7 +46,7 @@ export function createNodeStats(
   });
   return {
     snapshot: () => collector.snapshot(),
-    cadvisorText: () => cadvisor.page(),
+    cadvisorText: () => cadvisor.scrape(),
     started: (ids) => void sampler.started(ids),
     start: () => {
       sockets.start();

@@ -57,7 +57,7 @@ export function statsSummary(snapshot: StatsSnapshot): object {
 const toSeconds = (nanos: number) => nanos / 1e9;
 
 /** Returns the response of `/metrics/resource`, which autoscaling uses (KEP-1916). */
-export function resourceMetrics(snapshot: StatsSnapshot): string {
+export function formatResourceMetrics(snapshot: StatsSnapshot): string {
   const containers = snapshot.pods.flatMap(({ namespace, name, containers: podContainers }) =>
     podContainers.map((use) => ({ labels: { container: use.name, namespace, pod: name }, use })),
   );

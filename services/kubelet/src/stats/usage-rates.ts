@@ -57,7 +57,7 @@ export function workloadOf({ metadata: { ownerReferences, labels } }: Pod): stri
 }
 
 /** Returns the metrics of the pods and of the node between two times. */
-export function ratesOf(input: RatesInput): { readonly pods: Measurement[]; readonly node: Measurement } {
+export function computeRates(input: RatesInput): { readonly pods: Measurement[]; readonly node: Measurement } {
   const { previousCounters, currentCounters, initialSamples } = input;
   const elapsedSeconds = previousCounters === undefined ? undefined : (currentCounters.atMs - previousCounters.atMs) / 1_000;
   const toCores = (nanoSeconds: number) => (elapsedSeconds === undefined ? undefined : nanoSeconds / 1e9 / elapsedSeconds);
@@ -66,7 +66,7 @@ export function ratesOf(input: RatesInput): { readonly pods: Measurement[]; read
       containers.map(({ id, cpuNanoSeconds }) => [id, cpuNanoSeconds]),
     ),
   );
-  const restarts = restartsOf(previousCounters, currentCounters);
+  const restartsByPod = countRestarts(previousCounters, currentCounters);
   const finishedUids = new Set(input.pods.filter(isFinished).map(({ metadata }) => metadata.uid));
   const podsByUid = new Map(
     [...initialSamples.map(({ pod }) => pod), ...input.podIdentities].map((pod) => [pod.uid, pod]),
@@ -77,7 +77,7 @@ export function ratesOf(input: RatesInput): { readonly pods: Measurement[]; read
       ({ id, pod }) => pod.uid === uid && !runningContainers.some((use) => use.id === id),
     );
     const used = [...runningContainers, ...shortLived];
-    const restarted = restarts.get(uid) ?? 0;
+    const restartCount = restartsByPod.get(uid) ?? 0;
     const hasRun = currentCounters.containers.some(
       ({ podSandboxId, startedAtMs }) => podSandboxId === uid && startedAtMs > 0,
     );
@@ -85,7 +85,7 @@ export function ratesOf(input: RatesInput): { readonly pods: Measurement[]; read
     // unknown.
     const isAwaitingRestart =
       hasRun && !finishedUids.has(uid) && !currentCounters.containers.some((status) => isRunningIn(uid, status));
-    if (used.length === 0 && restarted === 0 && !isAwaitingRestart) return [];
+    if (used.length === 0 && restartCount === 0 && !isAwaitingRestart) return [];
     const interfacesOf = ({ networks }: Counters) =>
       networks?.find((pod) => pod.podSandboxId === uid)?.interfaces;
     const earlierInterfaces = previousCounters?.networks === undefined ? undefined : (interfacesOf(previousCounters) ?? []);
@@ -98,7 +98,7 @@ export function ratesOf(input: RatesInput): { readonly pods: Measurement[]; read
         runningContainers.length > 0
           ? sum(runningContainers.map(({ memoryBytes }) => memoryBytes))
           : (shortLived.at(-1)?.memoryBytes ?? 0),
-      restarts: restarted,
+      restarts: restartCount,
       pods: used.length > 0 ? 1 : 0,
       ...trafficOf(earlierInterfaces, interfacesOf(currentCounters), elapsedSeconds),
     };
@@ -159,30 +159,30 @@ function trafficOf(
   elapsedSeconds: number | undefined,
 ): UsageValues {
   if (previousCounters === undefined || currentCounters === undefined || elapsedSeconds === undefined) return {};
-  const rate = (side: 'received' | 'sent') => {
+  const rateOf = (side: 'received' | 'sent') => {
     const [previousBytes = 0, to = 0] = [previousCounters, currentCounters].map((interfaces) => sum(interfaces.map((use) => use[side].bytes)));
     // The counters of a new sandbox begin at zero.
     return (to < previousBytes ? to : to - previousBytes) / elapsedSeconds;
   };
-  return { received: rate('received'), sent: rate('sent') };
+  return { received: rateOf('received'), sent: rateOf('sent') };
 }
 
 /**
  * Counts each pod's container restarts between the readings. Uses the runtime's attempt numbers, because the
  * pods' statuses are not updated while the node is partitioned.
  */
-function restartsOf(previousCounters: Counters | undefined, currentCounters: Counters): Map<string, number> {
+function countRestarts(previousCounters: Counters | undefined, currentCounters: Counters): Map<string, number> {
   const latestAttemptsOf = (containers: readonly ContainerStatus[]) => {
     const sortedByAttempt = containers.toSorted((a, b) => a.attempt - b.attempt);
     return new Map(sortedByAttempt.map((status) => [`${status.podSandboxId} ${status.name}`, status]));
   };
   const previousAttempts = latestAttemptsOf(previousCounters?.containers ?? []);
-  const restarts = new Map<string, number>();
+  const restartsByPod = new Map<string, number>();
   for (const [key, { podSandboxId, attempt, createdAtMs }] of latestAttemptsOf(currentCounters.containers)) {
     const wasRestartedByThisKubelet = attempt > 0 && createdAtMs >= currentCounters.snapshot.kubelet.startedAtMs;
     const count =
       previousCounters === undefined ? Number(wasRestartedByThisKubelet) : attempt - (previousAttempts.get(key)?.attempt ?? 0);
-    restarts.set(podSandboxId, (restarts.get(podSandboxId) ?? 0) + Math.max(0, count));
+    restartsByPod.set(podSandboxId, (restartsByPod.get(podSandboxId) ?? 0) + Math.max(0, count));
   }
-  return restarts;
+  return restartsByPod;
 }

@@ -4,7 +4,7 @@ import type { Journal } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { createPodTrafficReader, type NetworkDependencies } from './networks.js';
 import type { StatsSnapshot } from './snapshot.js';
-import { type Counters, type InitialSample, type PodIdentity, ratesOf, workloadOf } from './usage-rates.js';
+import { type Counters, type InitialSample, type PodIdentity, computeRates, workloadOf } from './usage-rates.js';
 
 /** Limit of containers that are measured at their start, per sampling interval. */
 const initialSamplesMax = 500;
@@ -22,7 +22,7 @@ export interface SamplerDependencies extends NetworkDependencies {
  */
 export class UsageSampler {
   readonly #dependencies: SamplerDependencies;
-  readonly #podNetworks;
+  readonly #readPodTraffic;
   #previousCounters: Counters | undefined;
   #initialSamples: InitialSample[] = [];
   /**
@@ -33,7 +33,7 @@ export class UsageSampler {
 
   constructor(dependencies: SamplerDependencies) {
     this.#dependencies = dependencies;
-    this.#podNetworks = createPodTrafficReader(dependencies);
+    this.#readPodTraffic = createPodTrafficReader(dependencies);
   }
 
   /** Measures containers that have just started, so that they have a data point even if they exit soon. */
@@ -63,12 +63,12 @@ export class UsageSampler {
       atMs: world.clock.monotonicMs(),
       snapshot,
       nodeInterface: nodeInterface?.(),
-      networks: await this.#podNetworks(),
+      networks: await this.#readPodTraffic(),
       containers: await runtime.ListContainers(),
     };
     this.#identities = this.#identitiesOf(snapshot.pods);
     const podIdentities = [...this.#identities.values()];
-    const rates = ratesOf({
+    const rates = computeRates({
       previousCounters: this.#previousCounters,
       currentCounters,
       initialSamples,

@@ -33,7 +33,7 @@ export class LogCatalogue {
   readonly #options: LogCatalogueOptions;
   /** The logs of the runtime's containers, by their ids. */
   readonly #logsByContainerId = new Map<string, ContainerLog>();
-  readonly #removed: RemovedLogs;
+  readonly #removedLogs: RemovedLogs;
   readonly #listeners = new Set<(log: ContainerLog) => void>();
   /**
    * `#changeQueue` serializes changes of the catalogue, and `#trimming` serializes the deletion of retained logs
@@ -45,10 +45,10 @@ export class LogCatalogue {
   constructor(options: LogCatalogueOptions) {
     const { world, log, runtime, dataDirectory } = options;
     this.#options = options;
-    this.#removed = new RemovedLogs(world, log, `${dataDirectory}/logs/removed`);
+    this.#removedLogs = new RemovedLogs(world, log, `${dataDirectory}/logs/removed`);
     void this.#enqueue(async () => {
-      await this.#removed.load();
-      for (const removed of this.#removed.list()) this.#notify(removed);
+      await this.#removedLogs.load();
+      for (const removedLog of this.#removedLogs.list()) this.#notify(removedLog);
     });
     this.runtime = withOverrides(runtime, {
       ListContainers: async (podSandboxId) => {
@@ -59,7 +59,7 @@ export class LogCatalogue {
       RemoveContainer: async (id) => {
         await runtime.StopContainer(id, 0);
         const container = await runtime.ContainerStatus(id);
-        await this.#remove(
+        await this.#retainLogsAndRemove(
           container === undefined ? [] : [container],
           (containerId) => containerId === id,
           () => runtime.RemoveContainer(id),
@@ -68,7 +68,7 @@ export class LogCatalogue {
       RemovePodSandbox: async (id) => {
         await runtime.StopPodSandbox(id);
         const belongsToPod = (containerId: string) => containerId.startsWith(`${id}_`);
-        await this.#remove(await runtime.ListContainers(id), belongsToPod, () => runtime.RemovePodSandbox(id));
+        await this.#retainLogsAndRemove(await runtime.ListContainers(id), belongsToPod, () => runtime.RemovePodSandbox(id));
       },
     });
   }
@@ -76,7 +76,7 @@ export class LogCatalogue {
   /** Calls `listener` for each log and each change of its state, until the returned function is called. */
   follow(listener: (log: ContainerLog) => void): () => void {
     this.#listeners.add(listener);
-    for (const log of new Set([...this.#removed.list(), ...this.#logsByContainerId.values()])) listener(log);
+    for (const log of new Set([...this.#removedLogs.list(), ...this.#logsByContainerId.values()])) listener(log);
     return () => void this.#listeners.delete(listener);
   }
 
@@ -96,7 +96,7 @@ export class LogCatalogue {
 
   /** Deletes the log of a removed container, which history-0 has stored. */
   release(log: ContainerLog): Promise<void> {
-    return this.#warnOnError(() => this.#removed.delete(log));
+    return this.#warnOnError(() => this.#removedLogs.delete(log));
   }
 
   /** Resolves when the work in progress has finished. */
@@ -143,11 +143,11 @@ export class LogCatalogue {
         labels: {},
         owners: [],
       };
-      const recorded = await readRecord<ContainerOrigin>(world, originPath(container.logPath));
-      const log: ContainerLog = this.#removed.list().find((removed) => removed.id === id) ?? {
+      const savedOrigin = await readRecord<ContainerOrigin>(world, originPath(container.logPath));
+      const log: ContainerLog = this.#removedLogs.list().find((removedLog) => removedLog.id === id) ?? {
         id,
         path: container.logPath,
-        origin: recorded ?? defaultOrigin,
+        origin: savedOrigin ?? defaultOrigin,
         state: container.state === 'CONTAINER_EXITED' ? 'ended' : 'running',
       };
       this.#logsByContainerId.set(container.id, log);
@@ -156,23 +156,23 @@ export class LogCatalogue {
     }
   }
 
-  async #remove(
+  async #retainLogsAndRemove(
     containers: readonly ContainerStatus[],
     isRemoved: (containerId: string) => boolean,
     remove: () => Promise<void>,
   ): Promise<void> {
-    const removed = () => [...this.#logsByContainerId].filter(([id]) => isRemoved(id));
+    const listAffectedLogs = () => [...this.#logsByContainerId].filter(([id]) => isRemoved(id));
     await this.#enqueue(async () => {
       await this.#addNewLogs(containers);
-      for (const [, log] of removed()) if (log.state !== 'removed') await this.#removed.add(log);
+      for (const [, log] of listAffectedLogs()) if (log.state !== 'removed') await this.#removedLogs.add(log);
     });
-    for (const [, log] of removed()) {
+    for (const [, log] of listAffectedLogs()) {
       log.state = 'removed';
       this.#notify(log);
     }
-    this.#trimming = this.#trimming.then(() => this.#warnOnError(() => this.#removed.trim()));
+    this.#trimming = this.#trimming.then(() => this.#warnOnError(() => this.#removedLogs.trim()));
     await remove();
-    for (const [id] of removed()) this.#logsByContainerId.delete(id);
+    for (const [id] of listAffectedLogs()) this.#logsByContainerId.delete(id);
   }
 
   #withPodMetadata(origin: ContainerOrigin): ContainerOrigin {

@@ -17,7 +17,7 @@ import type { ContainerLog } from './removed-logs.js';
  * The pause before each round of sending, during which lines accumulate. Logs that cannot be watched are read
  * at this interval.
  */
-const roundMs = 200;
+const roundIntervalMs = 200;
 /**
  * With chunks of 128 KiB, this limits each log to 5 MiB a second, so that a very verbose container cannot use
  * up the kubelet's CPU.
@@ -25,7 +25,7 @@ const roundMs = 200;
 const chunksPerRoundMax = 8;
 /** How long to wait for a newline before a running container's partial line is sent. */
 const unfinishedMaxMs = 5_000;
-const retryMs = 5_000;
+const retryDelayMs = 5_000;
 
 export interface ShipmentDependencies {
   readonly world: World;
@@ -118,7 +118,7 @@ class Shipment {
         await new Promise<void>((resolve) => {
           this.#wake = resolve;
         });
-      if (!this.#isClosed) await this.#dependencies.world.timers.sleep(roundMs);
+      if (!this.#isClosed) await this.#dependencies.world.timers.sleep(roundIntervalMs);
       const caughtUpTails = new Set<Tail>();
       for (let chunkIndex = 0; chunkIndex < chunksPerRoundMax; chunkIndex++)
         for (const tail of [...this.#dueTails].filter((dueTail) => !caughtUpTails.has(dueTail))) {
@@ -139,7 +139,7 @@ class Shipment {
       if (!(error instanceof DiskError)) throw error;
       this.#dependencies.log.warn({ error }, 'a log cannot be read for history-0; will retry');
       stopWatching(tail);
-      this.#markDueIn(tail, retryMs);
+      this.#markDueIn(tail, retryDelayMs);
       return true;
     }
   }

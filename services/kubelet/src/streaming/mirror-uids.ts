@@ -6,14 +6,14 @@ type Handlers = Readonly<Record<string, StreamHandler>>;
  * Wraps stream handlers to translate the pod uid in each request. An apiserver identifies a static pod by the
  * uid of its mirror pod, but the runtime knows only the static pod's uid.
  */
-export function withRuntimeUids(handlers: Handlers, runtimeUid: (uid: string) => string): Handlers {
+export function withRuntimeUids(handlers: Handlers, toRuntimeUid: (uid: string) => string): Handlers {
   const translating =
     (handler: StreamHandler): StreamHandler =>
     (stream, request, context) => {
       const { head } = request;
       if (typeof head !== 'object' || head === null || !('uid' in head))
         return handler(stream, request, context);
-      return handler(stream, { ...request, head: { ...head, uid: runtimeUid(String(head.uid)) } }, context);
+      return handler(stream, { ...request, head: { ...head, uid: toRuntimeUid(String(head.uid)) } }, context);
     };
   return Object.fromEntries(
     Object.entries(handlers).map(([method, handler]) => [method, translating(handler)]),

@@ -2,7 +2,7 @@ import type { Pod } from '@kubelab/api';
 import type { UnaryHandler } from '@kubelab/wire';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { KubeletMetrics } from '../stats/kubelet-metrics.js';
-import { formatKubeletMetrics, resourceMetrics, statsSummary } from '../stats/pages.js';
+import { formatKubeletMetrics, formatResourceMetrics, statsSummary } from '../stats/pages.js';
 import type { StatsSnapshot } from '../stats/snapshot.js';
 
 const plainTextType = 'text/plain; charset=utf-8';
@@ -19,7 +19,7 @@ const statsPages: Readonly<Record<string, (snapshot: StatsSnapshot) => { type: s
     text: JSON.stringify(statsSummary(snapshot)),
   }),
   '/metrics': (snapshot) => ({ type: prometheusTextType, text: formatKubeletMetrics(snapshot) }),
-  '/metrics/resource': (snapshot) => ({ type: prometheusTextType, text: resourceMetrics(snapshot) }),
+  '/metrics/resource': (snapshot) => ({ type: prometheusTextType, text: formatResourceMetrics(snapshot) }),
 };
 
 /**
@@ -35,22 +35,22 @@ export function httpEndpointHandler(
 ): UnaryHandler {
   return async ({ head }) => {
     const path: unknown = typeof head === 'object' && head !== null ? propertiesOf(head).path : '';
-    const page = String(path)
+    const endpoint = String(path)
       .replace(/[?].*$/, '')
       .replace(/\/$/, '');
-    if (page === '/healthz') return respond(200, plainTextType, 'ok');
-    if (`${page}/`.startsWith('/logs/')) return serveNodeLogs(page.slice('/logs/'.length), readLog);
-    if (page === '/pods') {
+    if (endpoint === '/healthz') return respond(200, plainTextType, 'ok');
+    if (`${endpoint}/`.startsWith('/logs/')) return serveNodeLogs(endpoint.slice('/logs/'.length), readLog);
+    if (endpoint === '/pods') {
       const podList = { kind: 'PodList', apiVersion: 'v1', metadata: {}, items: listPods() };
       return respond(200, 'application/json', JSON.stringify(podList));
     }
-    if (page === '/metrics/cadvisor' && scrapeCadvisor !== undefined)
+    if (endpoint === '/metrics/cadvisor' && scrapeCadvisor !== undefined)
       return respond(200, prometheusTextType, await scrapeCadvisor());
-    const render = Object.hasOwn(statsPages, page) ? statsPages[page] : undefined;
+    const render = Object.hasOwn(statsPages, endpoint) ? statsPages[endpoint] : undefined;
     if (render === undefined || stats === undefined)
       return respond(404, plainTextType, '404 page not found\n');
     const { type, text } = render(await stats());
-    return respond(200, type, page === '/metrics' ? text + (metrics?.text() ?? '') : text);
+    return respond(200, type, endpoint === '/metrics' ? text + (metrics?.text() ?? '') : text);
   };
 }
 

@@ -1,7 +1,7 @@
 import type { ContainerOrigin } from '@kubelab/history/container-logs';
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
-import { partsOf, removePart, unlessAbsent } from '../log/parts.js';
+import { listParts, removePart, unlessAbsent } from '../log/parts.js';
 import { removedPartsPath } from '../log/removed-parts.js';
 import { readRecord, writeRecord } from '../runtime/process/files.js';
 
@@ -88,7 +88,7 @@ export class RemovedLogs {
     }
     while ([...this.#bytesByLog.values()].reduce((sum, bytes) => sum + bytes, 0) > totalBytesMax) {
       const [largestLog] = [...this.#bytesByLog].reduce((largestEntry, entry) => (entry[1] > largestEntry[1] ? entry : largestEntry));
-      const [oldestPart] = await partsOf(this.#world, largestLog.path);
+      const [oldestPart] = await listParts(this.#world, largestLog.path);
       // history-0 may have stored and released the log meanwhile.
       if (oldestPart !== undefined) await unlessAbsent(removePart(this.#world, largestLog.path, oldestPart));
       const bytes = await this.#measureLog(largestLog.path);
@@ -98,7 +98,7 @@ export class RemovedLogs {
 
   async #measureLog(path: string): Promise<number> {
     let bytes = 0;
-    for (const part of await partsOf(this.#world, path))
+    for (const part of await listParts(this.#world, path))
       bytes += (await unlessAbsent(this.#world.disk.fileSize(`${path}/${part}`))) ?? 0;
     return bytes;
   }

@@ -25,20 +25,20 @@ export function streamingHandlers(dependencies: StreamingDependencies): NonNulla
   const exec: StreamHandler = async (stream, { head }) => {
     const request = parseSessionRequest(head);
     if (request.command.length === 0) throw new WireError('invalidArgument', 'no command was given');
-    const { id } = await runningContainer(runtime, request);
+    const { id } = await requireRunningContainer(runtime, request);
     const { command, tty } = request;
     await serveSession(world, stream, () => runtime.Exec(id, command, { tty }), request, 'command');
   };
   const attach: StreamHandler = async (stream, { head }) => {
     const request = parseSessionRequest(head);
-    const { id } = await runningContainer(runtime, request);
+    const { id } = await requireRunningContainer(runtime, request);
     await serveSession(world, stream, () => runtime.Attach(id), request, 'attachment');
   };
   const withSessionLimit = limitConcurrency('command', sessionsMax.command);
   return {
     'kubelet.exec': withSessionLimit(exec),
     'kubelet.attach': withSessionLimit(attach),
-    'kubelet.portForward': limitConcurrency('connection', sessionsMax.connection)(portForward(runtime)),
+    'kubelet.portForward': limitConcurrency('connection', sessionsMax.connection)(createPortForwardHandler(runtime)),
   };
 }
 
@@ -82,7 +82,7 @@ function parseSessionRequest(head: unknown): SessionRequest {
   };
 }
 
-async function runningContainer(
+async function requireRunningContainer(
   runtime: ContainerRuntime,
   { uid, container }: SessionRequest,
 ): Promise<ContainerStatus> {
@@ -94,7 +94,7 @@ async function runningContainer(
 }
 
 /** Forwards one TCP connection. Supports half-closed connections. */
-function portForward(runtime: ContainerRuntime): StreamHandler {
+function createPortForwardHandler(runtime: ContainerRuntime): StreamHandler {
   return async (stream, { head }) => {
     const port = Number(propertiesOf(head).port);
     if (!Number.isInteger(port) || port < 1 || port > 65_535)

@@ -7,7 +7,7 @@ import { type CommandStreams, RuntimeError } from '../runtime/cri.js';
  * A background process can keep the output open after the command has exited. The session closes after this
  * long without output.
  */
-const quietMs = 500;
+const idleTimeoutMs = 500;
 
 export interface SessionOptions {
   readonly stdin: boolean;
@@ -74,10 +74,10 @@ async function closeWhenIdle(
 ): Promise<void> {
   for (;;) {
     const previousCounts = pumps.map(({ turns }) => turns);
-    await world.timers.sleep(quietMs);
+    await world.timers.sleep(idleTimeoutMs);
     if (pumps.every(({ isDone }) => isDone)) return;
     // A pump that waits for the client to read is still active.
-    if (pumps.every(({ isDone, turns, reading }, index) => isDone || (reading && turns === previousCounts[index])))
+    if (pumps.every(({ isDone, turns, isAwaitingOutput }, index) => isDone || (isAwaitingOutput && turns === previousCounts[index])))
       return session.close();
   }
 }
@@ -126,7 +126,7 @@ class OutputPump {
   readonly #output: AsyncIterable<Uint8Array>;
   /** The number of chunks read so far. */
   turns = 0;
-  reading = true;
+  isAwaitingOutput = true;
   isDone = false;
 
   constructor(stream: WireStream, channel: number | undefined, output: AsyncIterable<Uint8Array>) {
@@ -140,10 +140,10 @@ class OutputPump {
       for await (const payload of this.#output) {
         this.turns += 1;
         if (this.#channel === undefined) continue;
-        this.reading = false;
+        this.isAwaitingOutput = false;
         const isSent = this.#stream.send({ head: { channel: this.#channel }, payload });
         await this.#stream.writable();
-        this.reading = true;
+        this.isAwaitingOutput = true;
         if (!isSent) break;
       }
     } finally {

@@ -144,9 +144,9 @@ t.test('a full log is rotated; readers follow, and the oldest files are deleted'
     readFileSync(`${verboseContainer.directory}/log/${name}`),
   );
   t.equal(retainedFiles.length, logPartsMax);
-  const removed = await readRemovedParts(world, `${verboseContainer.directory}/log`);
+  const removedParts = await readRemovedParts(world, `${verboseContainer.directory}/log`);
   t.equal(
-    removed.lines + countLines(Buffer.concat(retainedFiles)).lines,
+    removedParts.lines + countLines(Buffer.concat(retainedFiles)).lines,
     written,
     'the deleted lines are counted',
   );

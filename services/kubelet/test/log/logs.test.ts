@@ -46,8 +46,8 @@ t.test('--previous finds the exited container even if its back-off ends during t
     },
     ContainerStatus: async () => exitedStatus,
   };
-  const previous = await queryLogs({ runtime, waitingOf: () => waitingReason }, 'crashes', { previous: 'true' });
-  t.strictSame(previous, { text: 'first\n', error: undefined });
+  const previousLog = await queryLogs({ runtime, waitingOf: () => waitingReason }, 'crashes', { previous: 'true' });
+  t.strictSame(previousLog, { text: 'first\n', error: undefined });
 });
 
 interface Reply {
@@ -131,9 +131,9 @@ t.test('the handler supports kubectl logs options, and explains why a log is una
     'it crashed',
     () => mainContainerStatus(api.pod('crashes'))?.state?.waiting?.reason === 'CrashLoopBackOff',
   );
-  const previous = await queryLogs(dependenciesOf(kubelet), 'crashes', { previous: 'true' });
+  const previousLog = await queryLogs(dependenciesOf(kubelet), 'crashes', { previous: 'true' });
   t.strictSame(
-    previous,
+    previousLog,
     { text: 'first\n', error: undefined },
     'during a back-off, --previous returns the log of the latest run',
   );

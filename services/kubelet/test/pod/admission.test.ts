@@ -19,7 +19,7 @@ const statusOf = (kubelet: VirtualKubelet, name: string) => {
   return [phase, reason, message];
 };
 const runningStatus = ['Running', undefined, undefined];
-const rejected = (reason: string, message: string) => ['Failed', reason, `Pod was rejected: ${message}`];
+const rejectedStatus = (reason: string, message: string) => ['Failed', reason, `Pod was rejected: ${message}`];
 
 t.test('a host port is used by one pod only', async (t) => {
   const kubelet = virtualKubelet(allocatable);
@@ -29,11 +29,11 @@ t.test('a host port is used by one pod only', async (t) => {
   kubelet.addPod('udp', withHostPort({ protocol: 'UDP' }));
   await kubelet.advanceTime(1_000);
   t.strictSame(statusOf(kubelet, 'one'), runningStatus);
-  t.strictSame(statusOf(kubelet, 'two'), rejected('NodePorts', 'Predicate NodePorts failed'));
+  t.strictSame(statusOf(kubelet, 'two'), rejectedStatus('NodePorts', 'Predicate NodePorts failed'));
   t.strictSame(statusOf(kubelet, 'udp'), runningStatus);
   t.ok(kubelet.events().includes('NodePorts: Predicate NodePorts failed'));
   t.notOk(kubelet.runtime.calls.some((line) => line.includes('two')));
-  kubelet.remove('one', 0);
+  kubelet.deletePod('one', 0);
   await kubelet.advanceTime(1_000);
   t.equal(kubelet.pod('two')?.status?.phase, 'Failed', 'a rejected pod stays Failed');
   kubelet.addPod('next', withHostPort({}));
@@ -53,11 +53,11 @@ t.test("a pod's requests must fit into the capacity that the other pods leave fr
   const messagePrefix = "Node didn't have enough resource:";
   t.strictSame(
     statusOf(kubelet, 'cpu'),
-    rejected('OutOfcpu', `${messagePrefix} cpu, requested: 1000, used: 1500, capacity: 2000`),
+    rejectedStatus('OutOfcpu', `${messagePrefix} cpu, requested: 1000, used: 1500, capacity: 2000`),
   );
   t.strictSame(
     statusOf(kubelet, 'memory'),
-    rejected('OutOfmemory', `${messagePrefix} memory, requested: ${2 ** 31}, used: 0, capacity: ${2 ** 30}`),
+    rejectedStatus('OutOfmemory', `${messagePrefix} memory, requested: ${2 ** 31}, used: 0, capacity: ${2 ** 30}`),
   );
   t.strictSame(statusOf(kubelet, 'critical'), runningStatus);
   kubelet.addPod('third', {});
@@ -67,7 +67,7 @@ t.test("a pod's requests must fit into the capacity that the other pods leave fr
   t.strictSame(statusOf(kubelet, 'third'), runningStatus, 'a pod without requests fits on a full node');
   t.strictSame(
     statusOf(kubelet, 'fourth'),
-    rejected('OutOfpods', `${messagePrefix} pods, requested: 1, used: 3, capacity: 3`),
+    rejectedStatus('OutOfpods', `${messagePrefix} pods, requested: 1, used: 3, capacity: 3`),
   );
 });
 
@@ -95,7 +95,7 @@ t.test('the latest labels of the node must match the selector', async (t) => {
   setDiskLabel('slow');
   kubelet.addPod('one', { nodeSelector: { disk: 'fast' } });
   await kubelet.advanceTime(1_000);
-  t.strictSame(statusOf(kubelet, 'one'), rejected('NodeAffinity', 'Predicate NodeAffinity failed'));
+  t.strictSame(statusOf(kubelet, 'one'), rejectedStatus('NodeAffinity', 'Predicate NodeAffinity failed'));
   setDiskLabel('fast');
   kubelet.addPod('two', { nodeSelector: { disk: 'fast' } });
   await kubelet.advanceTime(1_000);

@@ -3,7 +3,7 @@
 import { createPublicKey } from 'node:crypto';
 import { type Pod, type PodCertificateRequest, timestamp } from '@kubelab/api';
 import { Client } from '@kubelab/client';
-import { csrProblem, requestedKey } from '@kubelab/pki';
+import { csrProblem, csrPublicKey } from '@kubelab/pki';
 import t from 'tap';
 import { ConfigError } from '../../src/pod/sources/env.js';
 import { PodCertificates } from '../../src/pod/sources/pod-certificates.js';
@@ -11,7 +11,7 @@ import { generatePodKey } from '../../src/pod/sources/pod-key.adapter.js';
 import { buildCredentialFiles, trustAnchors } from '../../src/pod/volumes/certificate-files.js';
 import { PodApi } from '../pod-api.js';
 
-const pem = (content: string) => `-----BEGIN CERTIFICATE-----\n${content}\n-----END CERTIFICATE-----\n`;
+const toPem = (content: string) => `-----BEGIN CERTIFICATE-----\n${content}\n-----END CERTIFICATE-----\n`;
 const createObject = (kind: string, name: string, overrides = {}) => ({
   apiVersion: 'v1',
   kind,
@@ -27,22 +27,22 @@ t.test('a certificate signing request proves possession of the private key, for 
   for (const keyType of ['ED25519', 'ECDSAP256', 'ECDSAP384', 'ECDSAP521', 'RSA3072']) {
     const { key, stub } = await generatePodKey(keyType);
     t.equal(await csrProblem(stub), undefined, keyType);
-    t.ok(createPublicKey(key).equals(createPublicKey(await requestedKey(stub))));
+    t.ok(createPublicKey(key).equals(createPublicKey(await csrPublicKey(stub))));
   }
 });
 
 t.test('trust bundles are selected by labels, and concatenated without duplicates', async (t) => {
-  const multilinePem = pem(`${'A'.repeat(64)}\nAAAA`);
+  const multilinePem = toPem(`${'A'.repeat(64)}\nAAAA`);
   const trustBundles = async () => [
     {
       ...createObject('ClusterTrustBundle', 'a', { labels: { live: 'yes' } }),
       spec: { trustBundle: `note\n${multilinePem}` },
     },
-    { ...createObject('ClusterTrustBundle', 'b'), spec: { trustBundle: pem('BBBB') + multilinePem } },
+    { ...createObject('ClusterTrustBundle', 'b'), spec: { trustBundle: toPem('BBBB') + multilinePem } },
   ];
   const readAnchors = (overrides: object) =>
     trustAnchors({ path: 'ca', signerName: 'a/b', ...overrides }, { pod, fail, sources: { trustBundles } });
-  t.equal(await readAnchors({ labelSelector: {} }), multilinePem + pem('BBBB'));
+  t.equal(await readAnchors({ labelSelector: {} }), multilinePem + toPem('BBBB'));
   t.equal(await readAnchors({ labelSelector: { matchLabels: { live: 'yes' } } }), multilinePem);
   t.equal(await readAnchors({ optional: true }), '');
   await t.rejects(readAnchors({}), /matched zero/);
@@ -53,11 +53,11 @@ t.test('a certificate is awaited, renewed with a new key, and kept if its renewa
   api.put('nodes', createObject('Node', 'a'));
   api.put('serviceaccounts', createObject('ServiceAccount', 'default', { namespace: 'default' }));
   let nowMs = 0;
-  const reasons: string[] = [];
+  const eventReasons: string[] = [];
   const certificates = new PodCertificates({
     world: { clock: { nowMs: () => nowMs, monotonicMs: () => nowMs } },
     client: new Client(api),
-    events: { record: (_pod, { reason }) => void reasons.push(reason) },
+    events: { record: (_pod, { reason }) => void eventReasons.push(reason) },
   });
   const source = { signerName: 'a/b', keyType: 'ED25519', credentialBundlePath: 'both', keyPath: 'key' };
   const context = { pod, fail, sources: { certificates, trustBundles: async () => [] } };
@@ -68,7 +68,7 @@ t.test('a certificate is awaited, renewed with a new key, and kept if its renewa
     const validityTimes = { beginRefreshAt: timestamp(nowMs + 60_000), notAfter: timestamp(nowMs + 90_000) };
     api.put(resource, {
       ...pendingRequest(),
-      status: { conditions: [{ type }], certificateChain: pem('AAAA'), ...validityTimes },
+      status: { conditions: [{ type }], certificateChain: toPem('AAAA'), ...validityTimes },
     });
     return readCredentials().finally(deleteRequest);
   };
@@ -78,7 +78,7 @@ t.test('a certificate is awaited, renewed with a new key, and kept if its renewa
   // The deleted request has been replaced by a new one.
   t.has(pendingRequest().spec, { podUID: 'uid-web', nodeUID: 'uid-a', serviceAccountUID: 'uid-default' });
   const initialFiles = await completeRequest('Issued');
-  t.equal(initialFiles.both, initialFiles.key + pem('AAAA'));
+  t.equal(initialFiles.both, initialFiles.key + toPem('AAAA'));
   t.strictSame([await readCredentials(), api.list(resource)], [initialFiles, []]);
   nowMs += 60_000;
   t.strictSame(await readCredentials(), initialFiles);
@@ -89,5 +89,5 @@ t.test('a certificate is awaited, renewed with a new key, and kept if its renewa
   t.strictSame(await completeRequest('Denied'), renewedFiles);
   nowMs += 60_000;
   t.strictSame([await readCredentials(), api.list(resource)], [renewedFiles, []]);
-  t.strictSame(reasons, ['CertificateOverdueForRefresh', 'CertificateExpired']);
+  t.strictSame(eventReasons, ['CertificateOverdueForRefresh', 'CertificateExpired']);
 });

@@ -25,7 +25,7 @@ export function everyFieldPods(api: PodApi, options: FixtureOptions): Record<str
   const volumes = volumesOf(options);
   const volumeMounts = volumes.map(({ name }) => ({ name, mountPath: `/${name}` }));
   const restartPolicyRules = [{ action: 'Restart', exitCodes: { operator: 'In', values: [1] } }];
-  const profiles = () => ({
+  const createSecurityProfiles = () => ({
     appArmorProfile: { type: 'Unconfined' },
     seccompProfile: { type: 'Unconfined' },
     windowsOptions: {},
@@ -35,7 +35,7 @@ export function everyFieldPods(api: PodApi, options: FixtureOptions): Record<str
       nodeName: 'source',
       hostNetwork: true,
       volumes,
-      securityContext: { fsGroup: 2000, ...profiles() },
+      securityContext: { fsGroup: 2000, ...createSecurityProfiles() },
       dnsConfig: { options: [{ name: 'ndots' }] },
       hostAliases: [{ ip: '127.0.0.1' }],
       containers: [{ ...mainContainer(options), volumeMounts }, ...probedContainers(options)],
@@ -138,21 +138,21 @@ function volumesOf({ directory }: FixtureOptions): Volume[] {
 }
 
 function putReferencedObjects(api: PodApi, { directory }: FixtureOptions): void {
-  const put = (resource: string, kind: string, fields: object, name = 'source') => {
+  const putObject = (resource: string, kind: string, fields: object, name = 'source') => {
     const metadata = ['PersistentVolume', 'Node'].includes(kind) ? { name } : { name, namespace: 'default' };
     api.put(resource, { apiVersion: 'v1', kind, metadata, ...fields });
   };
-  put('configmaps', 'ConfigMap', { data: { key: '' } });
-  put('clustertrustbundles', 'ClusterTrustBundle', { spec: { trustBundle: '' } });
-  put('nodes', 'Node', {});
+  putObject('configmaps', 'ConfigMap', { data: { key: '' } });
+  putObject('clustertrustbundles', 'ClusterTrustBundle', { spec: { trustBundle: '' } });
+  putObject('nodes', 'Node', {});
   for (const request of api.list('podcertificaterequests'))
     api.put('podcertificaterequests', { ...request, status: { conditions: [{ type: 'Issued' }] } });
-  put('secrets', 'Secret', { data: { key: '' } });
-  put('persistentvolumeclaims', 'PersistentVolumeClaim', {
+  putObject('secrets', 'Secret', { data: { key: '' } });
+  putObject('persistentvolumeclaims', 'PersistentVolumeClaim', {
     spec: { volumeName: 'source' },
     status: { phase: 'Bound' },
   });
-  put('persistentvolumes', 'PersistentVolume', { spec: { local: { path: `${directory}/images` } } });
+  putObject('persistentvolumes', 'PersistentVolume', { spec: { local: { path: `${directory}/images` } } });
   const status = { token: 'secret', expirationTimestamp: '2100-01-01T00:00:00Z' };
-  put('serviceaccounts', 'ServiceAccount', { status }, 'default');
+  putObject('serviceaccounts', 'ServiceAccount', { status }, 'default');
 }

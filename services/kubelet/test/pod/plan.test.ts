@@ -125,7 +125,7 @@ t.test('the plan of a pod follows from its spec and the runs of its containers',
       ['finish debug', 'check main'],
     ],
   ];
-  for (const [name, spec, runs, plan] of cases) t.strictSame(planAsText(spec, runs), plan, name);
+  for (const [name, spec, runs, expectedPlan] of cases) t.strictSame(planAsText(spec, runs), expectedPlan, name);
   const starting = planAsText(initSpec, ['one 0 exited', 'side 0 running'], ['side']);
   t.strictSame(starting, ['check side'], 'the next init container waits for the startup probe of a sidecar');
 });

@@ -15,7 +15,7 @@ import t, { type Test } from 'tap';
 import { stopAllPods } from '../../src/cleanup.js';
 import { Backoff } from '../../src/pod/containers/backoff.js';
 import { PodManager } from '../../src/pod/manager.js';
-import { podDns } from '../../src/pod/sources/dns.js';
+import { buildPodDns } from '../../src/pod/sources/dns.js';
 import { PodCertificates } from '../../src/pod/sources/pod-certificates.js';
 import { NamespaceImages } from '../../src/runtime/namespace/image/images.js';
 import { freshDirectory, log, openProcessRuntime, PodApi, world, writeImageCatalogue } from '../cluster.js';
@@ -212,7 +212,7 @@ async function startManager(t: Test) {
     backoff: new Backoff(10_000),
     nodeIp: '127.0.0.1',
     allocatable: { cpu: '2', memory: '1Gi' },
-    dnsOf: async (pod) => podDns(pod, { servers: [], domain: 'cluster.local' }, ''),
+    dnsOf: async (pod) => buildPodDns(pod, { servers: [], domain: 'cluster.local' }, ''),
   });
   t.teardown(async () => {
     queue.stop();
@@ -322,14 +322,14 @@ t.test('every field of an image’s configuration that affects a container reach
   };
   const loadImageWithConfig = (name: string, config: object) => {
     writeOciLayout(`${folders.imageDirectory}/${name}`, { tag: 'latest', config, layers: [] });
-    return new NamespaceImages(options).present(name);
+    return new NamespaceImages(options).findLocal(name);
   };
   const settingsOf = async (name: string, config: object) => ({
     ...(await loadImageWithConfig(name, config)),
     imageRef: '',
   });
-  const plain = await settingsOf('plain', {});
-  t.strictSame(await settingsOf('same', { Labels: { a: 'b' } }), plain);
+  const defaultSettings = await settingsOf('plain', {});
+  t.strictSame(await settingsOf('same', { Labels: { a: 'b' } }), defaultSettings);
   for (const [field, value] of Object.entries(fields))
-    t.strictNotSame(await settingsOf(field.toLowerCase(), { [field]: value }), plain, field);
+    t.strictNotSame(await settingsOf(field.toLowerCase(), { [field]: value }), defaultSettings, field);
 });

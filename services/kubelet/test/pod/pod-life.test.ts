@@ -108,7 +108,7 @@ t.test('sidecars stop after the containers in reverse order, within one grace pe
   await kubelet.advanceTime(2_000);
   kubelet.runtime.calls.length = 0;
   const deletedAtMs = kubelet.simulation.nowMs;
-  kubelet.remove('web', 10);
+  kubelet.deletePod('web', 10);
   await kubelet.advanceTime(20_000);
   t.notOk(kubelet.pod('web'));
   const stops = kubelet.runtime.calls
@@ -220,8 +220,8 @@ t.test('preStop uses up the grace period, but at least two seconds are left', as
   kubelet.addPod('short', withPreStopSleep(3));
   kubelet.addPod('long', withPreStopSleep(60));
   await kubelet.advanceTime(1_000);
-  kubelet.remove('short', 10);
-  kubelet.remove('long', 10);
+  kubelet.deletePod('short', 10);
+  kubelet.deletePod('long', 10);
   await kubelet.advanceTime(15_000);
   const gracePeriods = kubelet.runtime.calls
     .filter((line) => line.includes(' stop '))
@@ -315,13 +315,13 @@ t.test('the kubelet restores a Ready condition that another client set to False'
   kubelet.stop();
 });
 
-const restartAll = (operator: string, exitCode: number) => ({
+const withRestartAllRule = (operator: string, exitCode: number) => ({
   restartPolicyRules: [{ action: 'RestartAllContainers', exitCodes: { operator, values: [exitCode] } }],
 });
 
 t.test('RestartAllContainers restarts containers in order, even across a kubelet restart', async (t) => {
   const kubelet = virtualKubelet();
-  const sidecar = createContainer({ name: 'side', restartPolicy: 'Always', ...restartAll('NotIn', 7) });
+  const sidecar = createContainer({ name: 'side', restartPolicy: 'Always', ...withRestartAllRule('NotIn', 7) });
   const containers = [createContainer({ lifecycle: { preStop: execAction('bye') } }), createContainer({ name: 'short' })];
   kubelet.addPod(
     'job',
@@ -357,7 +357,7 @@ t.test('restarts of all containers have a back-off', async (t) => {
   const kubelet = virtualKubelet();
   kubelet.addPod(
     'job',
-    { restartPolicy: 'Never', containers: [createContainer(restartAll('In', 1))] },
+    { restartPolicy: 'Never', containers: [createContainer(withRestartAllRule('In', 1))] },
     hollowAnnotation('failures', '99'),
   );
   await kubelet.advanceTime(25_000);

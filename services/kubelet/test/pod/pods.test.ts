@@ -122,7 +122,7 @@ t.test('hooks, deadlines and pull policies', async (t) => {
   t.test('if postStart fails, the container is stopped', async (t) => {
     const lifecycle = { postStart: execHook('exit 7') };
     api.putPod(shellPod('unhooked', 'exec sleep 30', { restartPolicy: 'Never' }, { lifecycle }));
-    await eventually('told', () => api.reasons().includes('FailedPostStartHook'));
+    await eventually('told', () => api.eventReasons().includes('FailedPostStartHook'));
     const waitingState = () => mainContainerStatus(api.pod('unhooked'))?.state?.waiting;
     t.match(await eventually('waits', waitingState), { reason: 'PostStartHookError', message: /exited with 7/ });
   });
@@ -157,8 +157,8 @@ t.test('hooks, deadlines and pull policies', async (t) => {
     const writeCount = api.writes.length;
     await world.timers.sleep(700);
     t.equal(api.writes.length, writeCount, 'nothing is written during the back-off');
-    const pulls = api.writes.filter(({ body }) => body.message === 'Pulling image "absent"');
-    t.equal(pulls.length, 1, 'one pull until the back-off is over');
+    const pullEvents = api.writes.filter(({ body }) => body.message === 'Pulling image "absent"');
+    t.equal(pullEvents.length, 1, 'one pull until the back-off is over');
   });
 });
 
@@ -178,5 +178,5 @@ t.test('a container whose status cannot be read right after its start has not fa
   api.putPod(shellPod('busy', 'exec sleep 60', {}, { readinessProbe }));
   await eventually('the pod is ready', () => mainContainerStatus(api.pod('busy'))?.ready === true);
   t.equal(failedCalls, 1);
-  t.notOk(api.reasons().includes('Failed'));
+  t.notOk(api.eventReasons().includes('Failed'));
 });

@@ -1,6 +1,6 @@
 import type { Container, Pod } from '@kubelab/api';
 import t from 'tap';
-import { resizeProblem, resizeStep } from '../../src/pod/admission/resize.js';
+import { findResizeProblem, chooseResizeStep } from '../../src/pod/admission/resize.js';
 import { toLinuxResources } from '../../src/pod/containers/linux-config.js';
 import { virtualKubelet } from '../virtual-kubelet.js';
 
@@ -25,8 +25,8 @@ t.test('a resize with enough room is applied without a restart, and the status s
   });
   kubelet.updatePod('web', withRequests('1500m', '128Mi'));
   await kubelet.advanceTime(1_000);
-  const reported = mainStatus(kubelet.pod('web'));
-  t.match(reported, {
+  const containerStatus = mainStatus(kubelet.pod('web'));
+  t.match(containerStatus, {
     restartCount: 0,
     allocatedResources: { cpu: '1500m', memory: '128Mi' },
     resources: { requests: { cpu: '1500m', memory: '128Mi' }, limits: { memory: '128Mi' } },
@@ -72,7 +72,7 @@ t.test('a resize is Deferred until another pod frees the required resources', as
     reason: 'Deferred',
     message: "Node didn't have enough resource: cpu, requested: 1500, used: 1000, capacity: 2000",
   });
-  kubelet.remove('other', 1);
+  kubelet.deletePod('other', 1);
   await kubelet.advanceTime(5_000);
   t.equal(conditionOf(kubelet.pod('web'), 'PodResizePending'), undefined);
   t.match(mainStatus(kubelet.pod('web')), { allocatedResources: { cpu: '1500m' }, restartCount: 0 });
@@ -129,13 +129,13 @@ t.test('if the runtime cannot resize, the resize stays in progress with its erro
 t.test('requests and limits determine feasibility, cgroup values and the next resize step', async (t) => {
   const requests = { milliCpu: 1000, memoryBytes: 100 };
   const allocatable = { cpu: '2', memory: '100' };
-  t.equal(resizeProblem(requests, { otherPodRequests: [], allocatable }), undefined);
-  t.equal(resizeProblem(requests, { otherPodRequests: [], allocatable: {} }), undefined, 'allocatable is unknown');
-  t.match(resizeProblem({ milliCpu: 3000, memoryBytes: 200 }, { otherPodRequests: [], allocatable }), {
+  t.equal(findResizeProblem(requests, { otherPodRequests: [], allocatable }), undefined);
+  t.equal(findResizeProblem(requests, { otherPodRequests: [], allocatable: {} }), undefined, 'allocatable is unknown');
+  t.match(findResizeProblem({ milliCpu: 3000, memoryBytes: 200 }, { otherPodRequests: [], allocatable }), {
     reason: 'Infeasible',
     message: /memory, requested: 200, capacity: 100/,
   });
-  t.match(resizeProblem(requests, { otherPodRequests: [{ milliCpu: 0, memoryBytes: 1 }], allocatable }), {
+  t.match(findResizeProblem(requests, { otherPodRequests: [{ milliCpu: 0, memoryBytes: 1 }], allocatable }), {
     reason: 'Deferred',
     message: /memory, requested: 100, used: 1, capacity: 100/,
   });
@@ -146,5 +146,5 @@ t.test('requests and limits determine feasibility, cgroup values and the next re
     cpuShares: 512,
     memoryLimitInBytes: 2 ** 30,
   });
-  t.equal(resizeStep(container, { limits: { cpu: '0.5', memory: '1024Mi' } }), 'none', 'compared by value');
+  t.equal(chooseResizeStep(container, { limits: { cpu: '0.5', memory: '1024Mi' } }), 'none', 'compared by value');
 });

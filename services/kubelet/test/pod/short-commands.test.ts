@@ -13,8 +13,8 @@ t.test('the exit code is reported even if the process exits before the runtime l
   await writeImageCatalogue(world, `${directory}/images`);
   const { spawn, spawnInteractive, isAlive, signal, run } = world.processes;
   // Forces the race: the process lookup waits until the process has exited, and then finds nothing.
-  const reference = async (pid: number) => {
-    const process = await world.processes.reference(pid);
+  const referenceOf = async (pid: number) => {
+    const process = await world.processes.referenceOf(pid);
     while (process !== undefined && (await isAlive(process))) await world.timers.sleep(5);
     return undefined;
   };
@@ -22,7 +22,7 @@ t.test('the exit code is reported even if the process exits before the runtime l
   const dataDirectory = `${directory}/node`;
   await new LogWriterProcess({ world, log, dataDirectory, nodePath: process.execPath }).ensureRunning();
   const runtime = await ProcessRuntime.open({
-    world: { ...world, processes: { spawn, spawnInteractive, reference, isAlive, signal, run } },
+    world: { ...world, processes: { spawn, spawnInteractive, referenceOf, isAlive, signal, run } },
     log,
     dataDirectory,
     imageDirectory: `${directory}/images`,

@@ -49,15 +49,15 @@ async function setUp() {
   await awaitDisk(world.disk.makeDirectory('/manifests'));
   const writeManifest = (name: string, text: string) =>
     awaitDisk(world.disk.writeFileAtomic(`/manifests/${name}`, text));
-  const remove = (name: string) => awaitDisk(world.disk.remove(`/manifests/${name}`));
-  return { options, api, pods, statics, changedKeys, advance: advance, writeManifest, remove, warnings, disk: world.disk };
+  const removeManifest = (name: string) => awaitDisk(world.disk.remove(`/manifests/${name}`));
+  return { options, api, pods, statics, changedKeys, advance: advance, writeManifest, removeManifest, warnings, disk: world.disk };
 }
 
 t.test(
   'a manifest defines a pod even without an apiserver; its mirror pod is created once the API is up',
   async (t) => {
     const { api, pods, statics, changedKeys, advance: advance, writeManifest } = await setUp();
-    api.refuse = () => 503;
+    api.injectError = () => 503;
     pods.start();
     await writeManifest('web.yaml', manifestWithImage('one'));
     await writeManifest('notes.txt', 'not for us');
@@ -73,7 +73,7 @@ t.test(
         tolerations: [{ effect: 'NoExecute', operator: 'Exists' }],
       },
     });
-    api.refuse = undefined;
+    api.injectError = undefined;
     await advance(10_000);
     t.match(api.pod(mirrorPodName)?.metadata, {
       annotations: {
@@ -116,7 +116,7 @@ t.test('a deleted mirror pod is recreated without restarting the static pod', as
 });
 
 t.test('editing a manifest replaces the pod, and removing it deletes the mirror pod', async (t) => {
-  const { api, pods, statics, changedKeys, advance: advance, writeManifest, remove } = await setUp();
+  const { api, pods, statics, changedKeys, advance: advance, writeManifest, removeManifest } = await setUp();
   pods.start();
   await writeManifest('web.yaml', manifestWithImage('one'));
   statics.start();
@@ -133,7 +133,7 @@ t.test('editing a manifest replaces the pod, and removing it deletes the mirror 
   await writeManifest('web.yaml', manifestWithImage('two'));
   await advance(5_000);
   t.equal(statics.get(staticPodKey)?.metadata.uid, secondPod?.metadata.uid, 'identical contents give the same UID');
-  await remove('web.yaml');
+  await removeManifest('web.yaml');
   await advance(2_000);
   t.equal(statics.get(staticPodKey), undefined);
   await advance(3_000);
@@ -158,7 +158,7 @@ t.test(
     await writeManifest('.hidden.yaml', manifestNamed('hidden'));
     await writeManifest('web.bak', manifestWithImage('old'));
     await writeManifest('web.yaml', manifestWithImage('new'));
-    api.refuse = (_method, path) => (path.includes('/namespaces/absent/') ? 404 : undefined);
+    api.injectError = (_method, path) => (path.includes('/namespaces/absent/') ? 404 : undefined);
     pods.start();
     statics.start();
     await advance(10_000);
@@ -194,7 +194,7 @@ t.test(
       ...options,
       runtime,
       nodeIp: '127.32.0.1',
-      resizePending: () => undefined,
+      pendingResizeOf: () => undefined,
     });
     const memory = { knownSinceMs: 0, containers: new Map(), terminationMessages: new Map() };
     for (const pod of [statics.get(staticPodKey) ?? []].flat()) await reporter.report(pod, memory, undefined);

@@ -1,7 +1,7 @@
 import { type Container, type Pod, type PodStatus, podKind, strategicMergePatch } from '@kubelab/api';
 import t from 'tap';
 import { formatGoDuration } from '../../src/pod/spec.js';
-import { type ContainerView, podStatus, statusPatch } from '../../src/pod/status/status.js';
+import { type ContainerView, computePodStatus, statusPatch } from '../../src/pod/status/status.js';
 import type { ContainerStatus } from '../../src/runtime/cri.js';
 import { podIpv6Address } from '../../src/runtime/second-family.js';
 
@@ -53,7 +53,7 @@ function status(
       { runs: [], started: false, ready: false, ...view },
     ]),
   );
-  return podStatus(inputPod, { containers, podIp: '10.0.0.2', hostIp: '10.0.0.1', nowMs: msAt(30), ...overrides });
+  return computePodStatus(inputPod, { containers, podIp: '10.0.0.2', hostIp: '10.0.0.1', nowMs: msAt(30), ...overrides });
 }
 
 /** Formats one line per condition: `Ready=False ContainersNotReady: containers with unready status: [c]`. */
@@ -289,8 +289,8 @@ t.test(
       status: { conditions: storedConditions, podIPs: [{ ip: '10.0.0.9' }], hostIPs: [{ ip: '10.9.9.9' }] },
     };
     const result = status(makePod(), { c: { ...startedAndReady, runs: [makeContainerRun('c', 0)] } });
-    const patched = strategicMergePatch(podKind.schema, storedPod, { status: statusPatch(result) });
-    const { conditions, podIPs, hostIPs } = (patched as { status: PodStatus }).status;
+    const patchedPod = strategicMergePatch(podKind.schema, storedPod, { status: statusPatch(result) });
+    const { conditions, podIPs, hostIPs } = (patchedPod as { status: PodStatus }).status;
     t.strictSame(podIPs, result.podIPs);
     t.strictSame(hostIPs, result.hostIPs);
     const gateConditions = conditions?.filter(({ type }) => type === gateCondition.type);

@@ -8,13 +8,13 @@ import { virtualKubelet } from '../virtual-kubelet.js';
 
 t.test("probes follow Kubernetes' schedule in a strict cluster", async (t) => {
   const kubelet = virtualKubelet(undefined, undefined, true);
-  const probe = (name: string, initialDelaySeconds = 0) => ({
+  const makeProbe = (name: string, initialDelaySeconds = 0) => ({
     exec: { command: [name] },
     initialDelaySeconds,
   });
   const containers = [
-    { name: 'a', image: 'web', readinessProbe: probe('ready'), livenessProbe: probe('live') },
-    { name: 'b', image: 'web', readinessProbe: probe('delayed', 15) },
+    { name: 'a', image: 'web', readinessProbe: makeProbe('ready'), livenessProbe: makeProbe('live') },
+    { name: 'b', image: 'web', readinessProbe: makeProbe('delayed', 15) },
   ];
   kubelet.addPod('web', { containers });
   await kubelet.advanceTime(25_000);
@@ -28,9 +28,9 @@ t.test("probes follow Kubernetes' schedule in a strict cluster", async (t) => {
 
 t.test('a liveness probe keeps its schedule when the container restarts', async (t) => {
   const kubelet = virtualKubelet(undefined, undefined, true);
-  const probedMs: number[] = [];
+  const probeTimesMs: number[] = [];
   kubelet.runtime.ExecSync = async () => {
-    probedMs.push(kubelet.simulation.nowMs);
+    probeTimesMs.push(kubelet.simulation.nowMs);
     return { exitCode: 1, output: '', timedOut: false };
   };
   const livenessProbe = { exec: { command: ['live'] } };
@@ -38,7 +38,7 @@ t.test('a liveness probe keeps its schedule when the container restarts', async 
   kubelet.addPod('web', { containers: [{ name: 'a', image: 'web', livenessProbe, lifecycle }] });
   await kubelet.advanceTime(62_000);
   t.equal(kubelet.pod('web')?.status?.containerStatuses?.[0]?.restartCount, 1);
-  const probeOffsetsSeconds = probedMs.map((atMs) => Math.round((atMs - (probedMs[0] ?? 0)) / 1_000));
+  const probeOffsetsSeconds = probeTimesMs.map((atMs) => Math.round((atMs - (probeTimesMs[0] ?? 0)) / 1_000));
   t.strictSame(probeOffsetsSeconds, [0, 10, 20, 30, 40, 50]);
   const status = () => kubelet.pod('web')?.status?.containerStatuses?.[0];
   await kubelet.advanceTime(66_000);

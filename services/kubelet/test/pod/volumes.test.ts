@@ -356,8 +356,8 @@ t.test('PVCs of the local provisioner follow a moved or copied data folder', asy
 t.test(
   'links in the node’s /var/log follow rotation and are removed with the last log collector pod',
   async (t) => {
-    const { directory, sandbox: plain } = await setUp(t);
-    const sandbox = { ...plain, directory: `${directory}/pods/u` };
+    const { directory, sandbox: baseSandbox } = await setUp(t);
+    const sandbox = { ...baseSandbox, directory: `${directory}/pods/u` };
     const logPath = `${sandbox.directory}/log`;
     await mkdir(logPath, { recursive: true });
     const run = { id: 'u_main_3', podSandboxId: 'u', name: 'main', attempt: 3, logPath };

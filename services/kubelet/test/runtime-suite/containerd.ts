@@ -18,11 +18,11 @@ const requiredPackages = {
 
 /** Lists the prerequisites of the containerd tests that this machine lacks: root and Debian packages. */
 export function missingContainerdPrerequisites(): string[] {
-  const packages = Object.entries(requiredPackages).flatMap(([path, name]) =>
+  const missingPackages = Object.entries(requiredPackages).flatMap(([path, name]) =>
     existsSync(path) ? [] : [name],
   );
-  if (missingPrograms('runc') !== undefined) packages.push('runc');
-  return process.getuid?.() === 0 ? packages : ['root', ...packages];
+  if (missingPrograms('runc') !== undefined) missingPackages.push('runc');
+  return process.getuid?.() === 0 ? missingPackages : ['root', ...missingPackages];
 }
 
 /** Whether the installed containerd has at least this version, such as `2.2`. */
@@ -89,7 +89,7 @@ function importImages(directory: string, socket: string): void {
   // busybox lacks these programs, or has only limited versions.
   const hostBinaries = ['/usr/bin/perl', '/usr/bin/pgrep', '/usr/bin/ps', '/usr/bin/stty', '/usr/bin/tar'];
   const appletPaths = applets.map((name) => `usr/bin/${name}`).filter((path) => !hostBinaries.includes(`/${path}`));
-  const programs = {
+  const baseLayer = {
     programs: [busyboxPath, ...hostBinaries],
     symlinks: Object.fromEntries(appletPaths.map((path) => [path, busyboxPath])),
     files: {
@@ -105,7 +105,7 @@ function importImages(directory: string, socket: string): void {
     greeting: { Env: [...env, 'GREETING=hello'], Entrypoint: ['sh', '-c', 'echo "image: $GREETING $0 $*"'] },
   };
   for (const [name, config] of Object.entries(imageConfigs)) {
-    const layers = [programs, ...(name === 'node' ? [{ programs: [process.execPath] }] : [])];
+    const layers = [baseLayer, ...(name === 'node' ? [{ programs: [process.execPath] }] : [])];
     writeOciLayout(join(directory, 'images', name), { tag: 'latest', config, layers });
   }
   writeAppImage(join(directory, 'images', 'app'));

@@ -199,7 +199,7 @@ export class TestPod {
   }
 
   /** Returns all statuses that the kubelet has reported for a container. */
-  reported(container = 'main'): PodContainerStatus[] {
+  statusHistory(container = 'main'): PodContainerStatus[] {
     return this.node.api.writes
       .filter(({ request }) => request.path.endsWith(`/${this.name}/status`))
       .flatMap(({ body }) => (propertiesOf(body).status as Pod['status'])?.containerStatuses ?? [])

@@ -4,7 +4,7 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import t from 'tap';
 import { MasqueradeReconciler } from '../../src/node/masquerade.js';
 import { findNamespaceRuntimeProblems } from '../../src/runtime/namespace/host/preflight.js';
-import { packetFilterProblem } from '../../src/runtime/namespace/network/packet-filter.js';
+import { findPacketFilterProblem } from '../../src/runtime/namespace/network/packet-filter.js';
 import { removePodNetwork, setUpPodNetwork } from '../../src/runtime/namespace/network/pod-network.js';
 import { world } from '../cluster.js';
 import { killHosts, networkOf, startMachine } from './network-lab.js';
@@ -14,8 +14,8 @@ import { runScript } from './run-script.js';
 const listNetworkScript = `ip -o addr show scope global; ip route show table all; nft list ruleset
   iptables -S 2>/dev/null; iptables -t nat -S 2>/dev/null; :`;
 
-const problem = (await findNamespaceRuntimeProblems(world)).at(0) ?? (await packetFilterProblem(world));
-if (problem !== undefined) t.pass(t.name, { skip: `needs namespaces and nftables: ${problem}` });
+const skipReason = (await findNamespaceRuntimeProblems(world)).at(0) ?? (await findPacketFilterProblem(world));
+if (skipReason !== undefined) t.pass(t.name, { skip: `needs namespaces and nftables: ${skipReason}` });
 else {
   t.test('stopping an old cluster does not affect a new one with the same addresses', async (t) => {
     t.teardown(killHosts);

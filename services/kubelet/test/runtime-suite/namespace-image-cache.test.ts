@@ -64,7 +64,7 @@ async function setUp(t: Test, cacheParent: string) {
       imageStore,
       imageDirectory: workDirectory,
       toolsDirectory,
-    }).present('app');
+    }).findLocal('app');
     await Promise.allSettled([image]);
     return { warning: await cache.close(), root: (await image)?.rootfs ?? '' };
   };
@@ -84,21 +84,21 @@ function test(
 }
 
 /** Deletes the blob of the base layer, so that the layer can only come from the cache. */
-const removeBase = (store: ImageStore): void => rmSync(store.blobPath(digestOf(baseLayer)));
+const removeBaseBlob = (store: ImageStore): void => rmSync(store.blobPath(digestOf(baseLayer)));
 const inspectRootfs = (root: string) => [
   readFileSync(`${root}/app`, 'utf8'),
   statSync(`${root}/data/owned`).uid,
   existsSync(`${root}/deleted`),
 ];
 
-for (const parent of [tmpdir(), '/dev/shm']) {
+for (const cacheParent of [tmpdir(), '/dev/shm']) {
   test(
-    `a cache in ${parent} spares unchanged layers, and never hides a changed one`,
+    `a cache in ${cacheParent} spares unchanged layers, and never hides a changed one`,
     async (t, { writeArchive, loadImage, trees }) => {
       await loadImage();
-      const reloadedImage = await loadImage(removeBase);
+      const reloadedImage = await loadImage(removeBaseBlob);
       writeArchive([baseLayer, topLayer('two')]);
-      const changedImage = await loadImage(removeBase);
+      const changedImage = await loadImage(removeBaseBlob);
       t.strictSame([reloadedImage.warning, changedImage.warning], [undefined, undefined]);
       writeArchive([baseLayer, topLayer('six')], [baseLayer, topLayer('one')].map(digestOf));
       await t.rejects(loadImage(), /does not match the image configuration/);
@@ -110,7 +110,7 @@ for (const parent of [tmpdir(), '/dev/shm']) {
       );
       t.strictSame(inspectRootfs(changedImage.root), ['two', 70, false]);
     },
-    parent,
+    cacheParent,
   );
 }
 
@@ -135,7 +135,7 @@ test('a tree that a process has modified, or that CI has restored badly, is repl
     t.match(warning, /discarded: its files, owners or attributes have changed/, name);
     t.strictSame(inspectRootfs(root), ['one', 70, false]);
   }
-  t.equal((await loadImage(removeBase)).warning, undefined);
+  t.equal((await loadImage(removeBaseBlob)).warning, undefined);
 });
 
 test('stored blobs are verified, also those of earlier releases, which have no checksum', async (t, {

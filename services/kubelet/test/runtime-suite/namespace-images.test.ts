@@ -64,17 +64,17 @@ t.test('all nodes of a machine share images', async (t) => {
     t.equal(imageOnA.rootfs, imageOnB.rootfs);
     t.equal(registry.countRequests(/GET .*blobs/), 3);
     t.equal(readFileSync(`${imageOnA.rootfs}/etc/name`, 'utf8'), 'app');
-    t.strictSame(await nodeB.present(appImage), imageOnA);
+    t.strictSame(await nodeB.findLocal(appImage), imageOnA);
   });
 
   await t.test('all nodes see an image’s pull credentials until an anonymous pull succeeds', async (t) => {
     await nodeA.pull(otherImage, { username: 'ann', password: 'p' });
-    t.equal((await nodeB.present(otherImage))?.pulledWith?.length, 1);
+    t.equal((await nodeB.findLocal(otherImage))?.pulledWith?.length, 1);
     t.equal((await nodeB.pull(otherImage, undefined)).pulledWith, undefined);
   });
 
   await t.test('images with the same base share its files, and do not change each other', async (t) => {
-    const [imageOnA, imageOnB] = [await nodeA.present(appImage), await nodeB.pull(otherImage, undefined)];
+    const [imageOnA, imageOnB] = [await nodeA.findLocal(appImage), await nodeB.pull(otherImage, undefined)];
     const inodeOf = (root = '') => lstatSync(`${root}/data`).ino;
     t.equal(inodeOf(imageOnA?.rootfs), inodeOf(imageOnB.rootfs));
     t.strictSame(readdirSync(`${imageOnB.rootfs}/etc`), []);
@@ -90,9 +90,9 @@ t.test('all nodes of a machine share images', async (t) => {
     const unpackedCountBefore = countUnpacked();
     registry.intercept = ({ url }, response) => {
       if (!url?.endsWith(digestOf(upper))) return false;
-      const poll = setInterval(() => {
+      const pollTimer = setInterval(() => {
         if (countUnpacked() <= unpackedCountBefore) return;
-        clearInterval(poll);
+        clearInterval(pollTimer);
         // Garbage collection must keep the lower layer, which only the unfinished pull references.
         void nodeB.collectGarbage(diskNeverFull).then(() => response.end(upper));
       }, 20);
@@ -110,7 +110,7 @@ t.test('all nodes of a machine share images', async (t) => {
   await t.test('files are kept while a container or an image needs them', async (t) => {
     const containerDirectory = join(directory, 'container');
     mkdirSync(containerDirectory);
-    const { rootfs = '' } = (await nodeA.present(appImage)) ?? {};
+    const { rootfs = '' } = (await nodeA.findLocal(appImage)) ?? {};
     await nodeA.unpacked.use(rootfs, containerDirectory);
     const store = new ImageStore(world, imageStore);
     await store.remove(`${appImage}:latest`);
@@ -136,7 +136,7 @@ t.test('all nodes of a machine share images', async (t) => {
     const missingManifest = { digest: `sha256:${'0'.repeat(64)}`, size: 1 };
     if (image !== undefined)
       await store.put({ ...image, ...oldTimestamp, name: 'docker.io/library/gone:1', manifest: missingManifest });
-    t.equal(await nodeA.present('gone:1'), undefined);
+    t.equal(await nodeA.findLocal('gone:1'), undefined);
     await nodeA.collectGarbage(diskNeverFull);
     t.equal((await store.list()).length, 3);
     await nodeA.collectGarbage(async () => true);
@@ -144,7 +144,7 @@ t.test('all nodes of a machine share images', async (t) => {
       (await store.list()).map(({ name }) => name),
       ['docker.io/library/mine:1'],
     );
-    t.ok((await nodeB.present('mine:1'))?.rootfs);
+    t.ok((await nodeB.findLocal('mine:1'))?.rootfs);
     t.ok(await nodeB.pull('mine:1', undefined), 'a loaded image needs no registry');
   });
 
@@ -196,7 +196,7 @@ t.test('all nodes of a machine share images', async (t) => {
       'the registry is remembered as unreachable',
     );
     while ((await shortTimeoutImages.pull('node:18', undefined)).isStandIn === true) await world.timers.sleep(10);
-    t.match(await shortTimeoutImages.present('node:18'), { rootfs: String }, 'the registry is back');
+    t.match(await shortTimeoutImages.findLocal('node:18'), { rootfs: String }, 'the registry is back');
   });
 
   await t.test('an image with missing layers is pulled again', async (t) => {
@@ -205,10 +205,10 @@ t.test('all nodes of a machine share images', async (t) => {
     registry.addImage('torn', 'latest', [onlyLayer]);
     const { rootfs = '' } = await nodeA.pull(incompleteImage, undefined);
     rmSync(new ImageStore(world, imageStore).blobPath(digestOf(onlyLayer)));
-    t.ok(await nodeA.present(incompleteImage), 'the image is still unpacked');
+    t.ok(await nodeA.findLocal(incompleteImage), 'the image is still unpacked');
     rmSync(join(rootfs, '..'), { recursive: true });
-    t.equal(await nodeA.present(incompleteImage), undefined);
-    t.strictSame(await nodeA.pull(incompleteImage, undefined), await nodeB.present(incompleteImage));
+    t.equal(await nodeA.findLocal(incompleteImage), undefined);
+    t.strictSame(await nodeA.pull(incompleteImage, undefined), await nodeB.findLocal(incompleteImage));
   });
 
   await t.test('damaged and incomplete images do not stop the clean-up', async (t) => {

@@ -24,7 +24,7 @@ import { applyLayer, MissingIdsError, toTarError } from '../../src/runtime/names
 import { linkTree } from '../../src/runtime/namespace/image/link-tree.adapter.js';
 import {
   assertMountPoints,
-  pathWithin,
+  hostPathInRoot,
   textWithin,
 } from '../../src/runtime/namespace/image/within.adapter.js';
 import { world } from './harness.js';
@@ -235,8 +235,8 @@ testWithNamespaces(
     const applyBlob = (layer: { digest: string; diffId?: string }) =>
       applyLayer(join(directory, 'other'), { blobPath, diffId: undefined, sizeBytes: 0, ...layer }, options);
     await t.rejects(applyBlob({ digest }), /its blob is damaged/);
-    const real = `sha256:${createHash('sha256').update(readFileSync(blobPath)).digest('hex')}`;
-    await t.rejects(applyBlob({ digest: real, diffId: digest }), /does not match the image configuration/);
+    const actualDigest = `sha256:${createHash('sha256').update(readFileSync(blobPath)).digest('hex')}`;
+    await t.rejects(applyBlob({ digest: actualDigest, diffId: digest }), /does not match the image configuration/);
   },
 );
 
@@ -249,7 +249,7 @@ t.test('paths inside an image are resolved as in the container', async (t) => {
     root,
   ]);
   const resolveInImage = async (path: string) =>
-    (await pathWithin(root, path))?.toString().slice(root.length);
+    (await hostPathInRoot(root, path))?.toString().slice(root.length);
   t.equal(await resolveInImage('/a/etc/file'), '/etc/file');
   t.equal(await resolveInImage('/a/b/up/none/x'), '/etc/none/x');
   t.equal(await resolveInImage('../../a'), '/a');

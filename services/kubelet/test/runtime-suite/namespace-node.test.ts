@@ -23,7 +23,7 @@ import {
 } from '../../src/runtime/namespace/network/pod-network.js';
 import { nodeResourceNames } from '../../src/runtime/namespace/records.js';
 import { killGroup } from '../../src/runtime/namespace/sandbox.js';
-import { recordedProcess } from '../../src/runtime/recorded.js';
+import { readRecordedProcess } from '../../src/runtime/recorded.js';
 import { TestNode, scriptContainer, TestPod, world } from './harness.js';
 import { enableForwardingScript } from './network-lab.js';
 import { writeOciLayout } from './oci-layout.js';
@@ -153,10 +153,10 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
     assert.ok(up !== undefined && stoppedNetwork !== undefined);
     for (const network of [up, stoppedNetwork]) await setUpPodNetwork(machineWorld, network);
     await removePodNetwork(machineWorld, stoppedNetwork);
-    const route = spawnSync('nsenter', nsenterArgs(machinePid, 'ip', 'route', 'get', '10.64.2.7'), {
+    const routeLookup = spawnSync('nsenter', nsenterArgs(machinePid, 'ip', 'route', 'get', '10.64.2.7'), {
       encoding: 'utf8',
     });
-    t.match(route.stderr, 'No route to host');
+    t.match(routeLookup.stderr, 'No route to host');
 
     await attachPod(machineWorld, up, { pid: podPid, address: '10.64.1.7' });
     const serverScript = `require('net').createServer((client) => client.end(client.remoteAddress))
@@ -233,9 +233,9 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
       { mountPath: `${up}/inside` },
     );
     t.equal(await pod.output(), 'pathspaths');
-    const root = createPodWithMounts('at-root', { mountPath: '/' });
-    await root.until('refused', () =>
-      root.events().some((event) => event.includes('cannot be mounted at /')),
+    const rootMountPod = createPodWithMounts('at-root', { mountPath: '/' });
+    await rootMountPod.until('refused', () =>
+      rootMountPod.events().some((event) => event.includes('cannot be mounted at /')),
     );
     await node.deletePods();
   });
@@ -323,7 +323,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
     const pod = createPod(node, 'begun', { containers: [scriptContainer('exec sleep 300')] });
     await pod.untilReady();
     const folder = `${node.directory}/node/pods/uid-begun/containers/main_0`;
-    const initProcess = await recordedProcess(world, `${folder}/init`);
+    const initProcess = await readRecordedProcess(world, `${folder}/init`);
     assert.ok(initProcess);
     await node.kubelet.stop();
     const containerRecord = JSON.parse(readFileSync(`${folder}/container.json`, 'utf8'));
@@ -337,7 +337,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
     // The killed process stays a zombie until it is reaped, so look for a process with a different start
     // time.
     const findNewProcess = async () => {
-      const recorded = await recordedProcess(world, `${folder}/init`);
+      const recorded = await readRecordedProcess(world, `${folder}/init`);
       return recorded?.startToken === initProcess.startToken ? undefined : recorded;
     };
     let newProcess = await findNewProcess();
@@ -355,13 +355,13 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
       const pod = createPod(node, 'paused', { containers: [scriptContainer('echo up; exec sleep 300')] });
       await pod.untilReady();
       const ip = pod.pod?.status?.podIP;
-      const pause = await recordedProcess(world, `${node.directory}/node/pods/uid-paused/pause`);
-      assert.ok(pause);
-      await world.processes.signal(pause, 'SIGKILL');
+      const pauseProcess = await readRecordedProcess(world, `${node.directory}/node/pods/uid-paused/pause`);
+      assert.ok(pauseProcess);
+      await world.processes.signal(pauseProcess, 'SIGKILL');
       const id = await pod.containerId();
       await world.processes.signal(
-        (await recordedProcess(world, `${node.directory}/node/pods/uid-paused/containers/main_0/init`)) ??
-          pause,
+        (await readRecordedProcess(world, `${node.directory}/node/pods/uid-paused/containers/main_0/init`)) ??
+          pauseProcess,
         'SIGKILL',
       );
       await pod.until('another run', () => (pod.status()?.restartCount ?? 0) >= 1 && pod.status()?.ready);
@@ -386,7 +386,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
     'a container’s first process can be killed, although it is not a process group leader',
     async (t) => {
       await createPod(node, 'first', { ...neverRestart, containers: [scriptContainer('exec sleep 300')] }).untilReady();
-      const initProcess = await recordedProcess(
+      const initProcess = await readRecordedProcess(
         world,
         `${node.directory}/node/pods/uid-first/containers/main_0/init`,
       );
@@ -408,7 +408,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
     await pod.untilReady();
     const folder = `${node.directory}/node/pods/uid-earlier`;
     const oldProcesses = await Promise.all(
-      ['pause', 'containers/main_0/init'].map((name) => recordedProcess(world, `${folder}/${name}`)),
+      ['pause', 'containers/main_0/init'].map((name) => readRecordedProcess(world, `${folder}/${name}`)),
     );
     for (const name of ['pause.plan', 'containers/main_0/config.json']) rmSync(`${folder}/${name}`);
     await node.restart();

@@ -11,7 +11,7 @@ import { type FilterTable, buildFilterTable, diffTables } from '@kubelab/kube-pr
 import { allowed, filterTableName, PolicyIndex } from '@kubelab/network-policy';
 import t from 'tap';
 import { findNamespaceRuntimeProblems } from '../../src/runtime/namespace/host/preflight.js';
-import { packetFilterProblem } from '../../src/runtime/namespace/network/packet-filter.js';
+import { findPacketFilterProblem } from '../../src/runtime/namespace/network/packet-filter.js';
 import {
   attachPod,
   type PodNetwork,
@@ -42,7 +42,7 @@ const nodes = [subnetOctet, subnetOctet + 1].map((number) => {
     table: `ip ${filterTableName(podCidr)}`,
   };
 });
-const prober = fileURLToPath(new URL('./prober.js', import.meta.url));
+const proberPath = fileURLToPath(new URL('./prober.js', import.meta.url));
 /** A generous timeout for connections that should succeed, so that a busy machine does not fail the test. */
 const allowedTimeoutMs = 20_000;
 const blockedTimeoutMs = 250;
@@ -59,7 +59,7 @@ const nodeOf = (podIndex: number) => {
   assert.ok(node);
   return node;
 };
-const podOf = (key: string, podIndex: number): Pod => {
+const makePod = (key: string, podIndex: number): Pod => {
   const [namespace = '', name = ''] = key.split('/');
   const { name: nodeName, ip: hostIP } = nodeOf(podIndex);
   return {
@@ -74,55 +74,55 @@ const podOf = (key: string, podIndex: number): Pod => {
     status: { podIP: hostIP.replace(/1$/, String(10 + podIndex)), hostIP },
   };
 };
-const pods = podKeys.map(podOf);
+const pods = podKeys.map(makePod);
 const addressOf = ({ status }: Pod) => status?.podIP ?? '';
 
 const selectPod = (pod: string) => ({ podSelector: { matchLabels: { pod } } });
 const inNamespace = (ns: string) => ({ namespaceSelector: { matchLabels: { ns } } });
 const allPods = { podSelector: {} };
-const policy = (spec: NetworkPolicySpec, namespace = 'x', name = 'policy'): NetworkPolicy => ({
+const makePolicy = (spec: NetworkPolicySpec, namespace = 'x', name = 'policy'): NetworkPolicy => ({
   apiVersion: 'networking.k8s.io/v1',
   kind: 'NetworkPolicy',
   metadata: { name, namespace },
   spec,
 });
-const denyIngress = policy({ ...allPods, policyTypes: ['Ingress'] }, 'x', 'deny-ingress');
-const denyEgress = policy({ ...allPods, policyTypes: ['Egress'] }, 'y', 'deny-egress');
+const denyIngress = makePolicy({ ...allPods, policyTypes: ['Ingress'] }, 'x', 'deny-ingress');
+const denyEgress = makePolicy({ ...allPods, policyTypes: ['Egress'] }, 'y', 'deny-egress');
 
 /** The test cases, applied in order. Each replaces the previous policies, which also tests rule updates. */
 const policySets: Readonly<Record<string, readonly NetworkPolicy[]>> = {
   'nothing enters x': [denyIngress],
   'nothing enters x or leaves y': [denyIngress, denyEgress],
   'two selectors in one peer': [
-    policy({ ...allPods, ingress: [{ from: [{ ...inNamespace('y'), ...selectPod('b') }] }] }),
+    makePolicy({ ...allPods, ingress: [{ from: [{ ...inNamespace('y'), ...selectPod('b') }] }] }),
   ],
   'two peers, and a denial that changes nothing': [
     denyIngress,
-    policy({ ...allPods, ingress: [{ from: [inNamespace('y'), selectPod('b')] }] }),
+    makePolicy({ ...allPods, ingress: [{ from: [inNamespace('y'), selectPod('b')] }] }),
   ],
   'all pods, on one port': [
-    policy({ ...allPods, ingress: [{ from: [{ namespaceSelector: {} }], ports: [{ port: 81 }] }] }),
+    makePolicy({ ...allPods, ingress: [{ from: [{ namespaceSelector: {} }], ports: [{ port: 81 }] }] }),
   ],
   'a named port, which differs between pods': [
-    policy({ ...allPods, ingress: [{ ports: [{ port: 'http' }] }] }),
+    makePolicy({ ...allPods, ingress: [{ ports: [{ port: 'http' }] }] }),
   ],
   'a named port of the targets of egress': [
-    policy({
+    makePolicy({
       ...allPods,
       policyTypes: ['Egress'],
       egress: [{ to: [inNamespace('z')], ports: [{ port: 'http' }] }],
     }),
   ],
   'UDP only, and a range of TCP ports': [
-    policy({ podSelector: selectPod('a').podSelector, ingress: [{ ports: [{ protocol: 'UDP' }] }] }),
-    policy(
+    makePolicy({ podSelector: selectPod('a').podSelector, ingress: [{ ports: [{ protocol: 'UDP' }] }] }),
+    makePolicy(
       { podSelector: selectPod('b').podSelector, ingress: [{ ports: [{ port: 80, endPort: 81 }] }] },
       'x',
       'b',
     ),
   ],
   'blocks of addresses with exceptions': [
-    policy({
+    makePolicy({
       ...allPods,
       ingress: [
         {
@@ -140,8 +140,8 @@ const policySets: Readonly<Record<string, readonly NetworkPolicy[]>> = {
     }),
   ],
   'both sides must allow it': [
-    policy({ ...allPods, policyTypes: ['Egress'], egress: [{ to: [inNamespace('y')] }] }),
-    policy(
+    makePolicy({ ...allPods, policyTypes: ['Egress'], egress: [{ to: [inNamespace('y')] }] }),
+    makePolicy(
       {
         ...allPods,
         ingress: [{ from: [selectPod('a')] }, { from: [{ ...inNamespace('x'), ...selectPod('b') }] }],
@@ -155,7 +155,7 @@ const policySets: Readonly<Record<string, readonly NetworkPolicy[]>> = {
 async function startPod(address: string, connectPod: (pid: number) => Promise<void>): Promise<ChildProcess> {
   const child = spawn(
     'unshare',
-    ['--net', 'sh', '-c', 'echo; read -r line; exec "$0" "$@"', process.execPath, prober],
+    ['--net', 'sh', '-c', 'echo; read -r line; exec "$0" "$@"', process.execPath, proberPath],
     {
       stdio: ['pipe', 'pipe', 'inherit', 'ipc'],
     },
@@ -177,9 +177,9 @@ async function probe(child: ChildProcess, probes: readonly Probe[]): Promise<rea
 const runNft = (commands: string) => runScript(world, 'printf "%s\\n" "$1" | nft -f -', [commands]);
 
 t.test('nftables rules enforce NetworkPolicies between pods', async (t) => {
-  const problem = (await findNamespaceRuntimeProblems(world)).at(0) ?? (await packetFilterProblem(world));
-  if (problem !== undefined)
-    return void t.pass(t.name, { skip: `needs namespaces and nftables: ${problem}` });
+  const skipReason = (await findNamespaceRuntimeProblems(world)).at(0) ?? (await findPacketFilterProblem(world));
+  if (skipReason !== undefined)
+    return void t.pass(t.name, { skip: `needs namespaces and nftables: ${skipReason}` });
   const probers: ChildProcess[] = [];
   t.teardown(async () => {
     for (const child of probers) child.kill('SIGKILL');
@@ -236,7 +236,7 @@ t.test('nftables rules enforce NetworkPolicies between pods', async (t) => {
 
   await t.test('the node reaches its pods, whatever the policies are', async (t) => {
     await applyPolicies(new PolicyIndex({ policies: [denyIngress, denyEgress], pods, namespaces }));
-    const socket = connect({ host: addressOf(pods[0] ?? podOf('x/a', 0)), port: 80 });
+    const socket = connect({ host: addressOf(pods[0] ?? makePod('x/a', 0)), port: 80 });
     await once(socket, 'connect');
     t.equal(socket.localAddress, nodeOf(0).ip);
     socket.destroy();

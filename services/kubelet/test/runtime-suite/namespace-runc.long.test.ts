@@ -1,4 +1,4 @@
 import t from 'tap';
-import { runSuiteWith } from './suite.js';
+import { runNamespaceSuite } from './suite.js';
 
-t.test('the runtime suite passes with the namespace runtime on runc', (t) => runSuiteWith(t, 'runc'));
+t.test('the runtime suite passes with the namespace runtime on runc', (t) => runNamespaceSuite(t, 'runc'));

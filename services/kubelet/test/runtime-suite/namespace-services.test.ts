@@ -9,7 +9,7 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { missingPrograms } from '@kubelab/world/needs';
 import t, { type Test } from 'tap';
 import { findNamespaceRuntimeProblems } from '../../src/runtime/namespace/host/preflight.js';
-import { packetFilterProblem } from '../../src/runtime/namespace/network/packet-filter.js';
+import { findPacketFilterProblem } from '../../src/runtime/namespace/network/packet-filter.js';
 import { removePodNetwork, setUpPodNetwork } from '../../src/runtime/namespace/network/pod-network.js';
 import { world } from '../cluster.js';
 import type { ProbeRequest } from './network-host.js';
@@ -162,11 +162,11 @@ async function testSharedMachine(t: Test): Promise<void> {
   await t.test('rules that another program removes are restored', async (t) => {
     await applyServices([makeService('web', { clusterIP: ipv4.clusterIp })], { web: [ipA] });
     await runScript(machine.world, 'nft flush ruleset');
-    const response = () => b.request(joinHostPort(ipv4.clusterIp, 80), shortWait);
+    const requestService = () => b.request(joinHostPort(ipv4.clusterIp, 80), shortWait);
     const expected = `${ipA} ${ipB}`;
-    for (let attempt = 0; attempt < 200 && (await response()) !== expected; attempt += 1)
+    for (let attempt = 0; attempt < 200 && (await requestService()) !== expected; attempt += 1)
       await world.timers.sleep(100);
-    t.equal(await response(), expected);
+    t.equal(await requestService(), expected);
   });
 
   await t.test('the tables are removed with their nodes', async (t) => {
@@ -390,8 +390,8 @@ async function testConnectionsFromNode(t: Test, host: Host): Promise<void> {
   t.equal(await host.request('10.95.0.1:80'), `${ipC} 198.18.0.1`, "a policy allows the node's address");
 }
 
-const problem = (await findNamespaceRuntimeProblems(world)).at(0) ?? (await packetFilterProblem(world));
-if (problem !== undefined) t.pass(t.name, { skip: `needs namespaces and nftables: ${problem}` });
+const skipReason = (await findNamespaceRuntimeProblems(world)).at(0) ?? (await findPacketFilterProblem(world));
+if (skipReason !== undefined) t.pass(t.name, { skip: `needs namespaces and nftables: ${skipReason}` });
 else {
   t.teardown(killHosts);
   t.test('Services of two nodes that share the network of a machine', testSharedMachine);

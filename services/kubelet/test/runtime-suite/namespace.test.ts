@@ -1,4 +1,4 @@
 import t from 'tap';
-import { runSuiteWith } from './suite.js';
+import { runNamespaceSuite } from './suite.js';
 
-t.test('the runtime suite passes with the built-in OCI runtime', (t) => runSuiteWith(t, 'built-in'));
+t.test('the runtime suite passes with the built-in OCI runtime', (t) => runNamespaceSuite(t, 'built-in'));

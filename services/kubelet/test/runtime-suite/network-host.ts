@@ -17,7 +17,7 @@ export interface ProbeRequest {
 }
 
 export const servedPort = 8080;
-const repeatMs = 200;
+const resendIntervalMs = 200;
 const [hostName = ''] = process.argv.slice(2);
 
 if (process.send !== undefined) {
@@ -30,8 +30,8 @@ if (process.send !== undefined) {
   udpServer.on('message', (_data, { address, port }) =>
     udpServer.send(`${hostName} ${address.replace('::ffff:', '')}`, port, address),
   );
-  process.on('message', async (query: ProbeRequest) => {
-    process.send?.(await (query.protocol === 'TCP' ? probeTcp : probeUdp)(query));
+  process.on('message', async (request: ProbeRequest) => {
+    process.send?.(await (request.protocol === 'TCP' ? probeTcp : probeUdp)(request));
   });
   process.on('disconnect', () => process.exit(0));
   server.listen(servedPort, () => udpServer.bind(servedPort, () => process.send?.('listening')));
@@ -69,7 +69,7 @@ function probeUdp({ address, port, waitMs, localPort = 0 }: ProbeRequest): Promi
     socket.bind(localPort, () =>
       // Connect first, because only a connected UDP socket reports ECONNREFUSED.
       socket.connect(port, address, () => {
-        resendTimer = setInterval(send, repeatMs); // UDP has no retransmission of its own.
+        resendTimer = setInterval(send, resendIntervalMs); // UDP has no retransmission of its own.
         send();
       }),
     );

@@ -14,7 +14,7 @@ import { runScript } from './run-script.js';
  * cluster.
  */
 
-const program = fileURLToPath(new URL('./network-host.js', import.meta.url));
+const hostProgramPath = fileURLToPath(new URL('./network-host.js', import.meta.url));
 /** A generous timeout for responses, so that a busy machine does not fail the test. */
 export const responseTimeoutMs = 20_000;
 
@@ -34,7 +34,7 @@ export function killHosts(): void {
 }
 
 export async function startHost(name: string): Promise<Host> {
-  const child = spawn('unshare', ['--net', process.execPath, program, name], {
+  const child = spawn('unshare', ['--net', process.execPath, hostProgramPath, name], {
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
   });
   hostProcesses.push(child);

@@ -17,7 +17,7 @@ export interface Probe {
 
 const tcpPorts = [80, 81];
 const udpPort = 80;
-const repeatMs = 200;
+const resendIntervalMs = 200;
 
 if (process.send !== undefined) {
   const listenPromises = tcpPorts.map(
@@ -92,7 +92,7 @@ function probeUdp({ address, port, waitMs }: Probe): Promise<boolean> {
       socket.close();
       resolve(isReachable);
     };
-    const resendTimer = setInterval(send, repeatMs); // UDP has no retransmission of its own.
+    const resendTimer = setInterval(send, resendIntervalMs); // UDP has no retransmission of its own.
     const timer = setTimeout(() => finish(false), waitMs);
     socket.on('message', () => finish(true));
     socket.on('error', () => finish(false));

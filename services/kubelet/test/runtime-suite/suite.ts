@@ -13,7 +13,7 @@ import { isolationBehaviours } from './behaviours/isolation.js';
 import { lifecycleBehaviours } from './behaviours/life.js';
 import { limitBehaviours } from './behaviours/limits.js';
 import { volumeOwnership } from './behaviours/owners.js';
-import { processes } from './behaviours/processes.js';
+import { processBehaviours } from './behaviours/processes.js';
 import { settings } from './behaviours/settings.js';
 import { usage } from './behaviours/usage.js';
 import { hasContainerd } from './containerd.js';
@@ -27,7 +27,7 @@ import { skipCgroupTests } from './without-cgroups.js';
 export const behaviours: readonly Behaviour[] = [
   ...lifecycleBehaviours,
   ...fileBehaviours,
-  ...processes,
+  ...processBehaviours,
   ...imageSettings,
   ...volumeOwnership,
   ...nodeFacilities,
@@ -77,7 +77,7 @@ export async function runSuite(
  * Runs the suite with the namespace runtime on the given OCI runtime, or skips it if prerequisites are
  * missing.
  */
-export async function runSuiteWith(t: Test, ociRuntime: OciRuntimeName): Promise<void> {
+export async function runNamespaceSuite(t: Test, ociRuntime: OciRuntimeName): Promise<void> {
   const isInstalled = (await findOciRuntimes(world)).some(({ name }) => name === ociRuntime);
   const missing = [...(await findNamespaceRuntimeProblems(world)), ...(isInstalled ? [] : [ociRuntime])];
   if (missing.length === 0) return runSuite(t, 'namespace', ociRuntime);

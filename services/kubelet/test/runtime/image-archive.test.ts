@@ -16,7 +16,7 @@ async function parseArchive(archive: Buffer, chunkBytes = 1000) {
   for await (const item of readTar(splitIntoChunks(archive, chunkBytes)))
     if (Buffer.isBuffer(item)) dataChunks.push(item);
     else entries.push(item);
-  return { entries, passed: Buffer.concat([...entries.flatMap(({ header }) => [header]), ...dataChunks]) };
+  return { entries, outputBytes: Buffer.concat([...entries.flatMap(({ header }) => [header]), ...dataChunks]) };
 }
 
 t.test('entries are parsed correctly for any chunk size', async (t) => {
@@ -30,7 +30,7 @@ t.test('entries are parsed correctly for any chunk size', async (t) => {
     { name: 'run', type: '2', target: '/../../tmp' },
   ]);
   for (const chunkBytes of [1, 511, 512, 4096, archive.length]) {
-    const { entries, passed } = await parseArchive(archive, chunkBytes);
+    const { entries, outputBytes } = await parseArchive(archive, chunkBytes);
     t.strictSame(
       entries.map(({ path, type, sizeBytes }) => [path, type, sizeBytes]),
       [
@@ -42,7 +42,7 @@ t.test('entries are parsed correctly for any chunk size', async (t) => {
         ['run', 'symlink', 0],
       ],
     );
-    t.equal(passed.length, archive.length - 1024, 'all bytes except the end marker are emitted');
+    t.equal(outputBytes.length, archive.length - 1024, 'all bytes except the end marker are emitted');
   }
 });
 
@@ -50,7 +50,7 @@ t.test('an archive may end right after the data of its last file', async (t) => 
   const archive = tarArchive([{ name: 'a', text: 'abc' }]);
   for (const bytes of [515, 600, 1024, 1100])
     t.strictSame(
-      (await parseArchive(archive.subarray(0, bytes))).passed,
+      (await parseArchive(archive.subarray(0, bytes))).outputBytes,
       archive.subarray(0, 1024),
       `${bytes} bytes`,
     );

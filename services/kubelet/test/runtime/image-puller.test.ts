@@ -16,18 +16,18 @@ function setUp(pull: (image: string, auth: AuthConfig | undefined) => Promise<vo
   const kubelet = virtualKubelet();
   const { runtime } = kubelet;
   const pulledImage = { entrypoint: [], env: {}, workingDir: '', sizeBytes: 1234 };
-  const present = new Set<string>();
-  const pulls: (string | undefined)[] = [];
-  runtime.ImageStatus = async (name) => (present.has(name) ? pulledImage : undefined);
+  const presentImages = new Set<string>();
+  const pullUsernames: (string | undefined)[] = [];
+  runtime.ImageStatus = async (name) => (presentImages.has(name) ? pulledImage : undefined);
   Object.assign(runtime, {
     PullImage: async (name: string, auth?: AuthConfig) => {
-      pulls.push(auth?.username);
+      pullUsernames.push(auth?.username);
       await pull(name, auth);
-      present.add(name);
+      presentImages.add(name);
       return pulledImage;
     },
   });
-  return { kubelet, pulls };
+  return { kubelet, pullUsernames };
 }
 
 t.test('a slow pull reports its progress, and does not delay the deletion of its pod', async (t) => {
@@ -42,7 +42,7 @@ t.test('a slow pull reports its progress, and does not delay the deletion of its
     reason: 'ContainerCreating',
     message: 'Still pulling image "web": 45.1 of 150.0 MB',
   });
-  kubelet.remove('gone');
+  kubelet.deletePod('gone');
   await kubelet.advanceTime(5_000);
   t.equal(kubelet.pod('gone'), undefined);
   await kubelet.advanceTime(30_000);
@@ -68,8 +68,8 @@ t.test('a built-in stand-in image is used only after a pull was tried, and an ev
       return { ...standIn, isStandIn: name !== 'busybox:stored', unreachable: 'no such host' };
     },
   });
-  const pinned = `busybox@sha256:${'0'.repeat(64)}`;
-  kubelet.addPod('pinned', specWithImage(pinned));
+  const pinnedImage = `busybox@sha256:${'0'.repeat(64)}`;
+  kubelet.addPod('pinned', specWithImage(pinnedImage));
   kubelet.addPod('never', specWithImage('busybox:1', { imagePullPolicy: 'Never' }));
   kubelet.addPod('stored', specWithImage('busybox:stored'));
   kubelet.addPod('none', specWithImage('busybox:none'));
@@ -81,13 +81,13 @@ t.test('a built-in stand-in image is used only after a pull was tried, and an ev
   t.strictSame(events.sort(), [
     'ImageNotUpdated: Using the present image "busybox:stored", because its registry cannot be reached: no such host',
     'ImageStandIn: Programs of this machine stand in for image "busybox:1", because it is not on this machine, and the pull policy is Never',
-    `ImageStandIn: Programs of this machine stand in for image "${pinned}", because its registry cannot be reached: no such host`,
+    `ImageStandIn: Programs of this machine stand in for image "${pinnedImage}", because its registry cannot be reached: no such host`,
   ]);
   kubelet.stop();
 });
 
 t.test('all matching credentials are tried; a missing Secret is reported', async (t) => {
-  const { kubelet, pulls } = setUp(async (_, auth) => {
+  const { kubelet, pullUsernames } = setUp(async (_, auth) => {
     if (auth?.username !== 'new') throw new RuntimeError('denied');
   });
   const secret = (user: string) => ({
@@ -106,11 +106,11 @@ t.test('all matching credentials are tried; a missing Secret is reported', async
   kubelet.addPod('app', { ...specWithImage('r.io/app'), ...withPullSecrets('old', 'new', 'absent') });
   await kubelet.advanceTime(3_000);
   t.ok(mainContainerStatus(kubelet.pod('app'))?.ready);
-  t.strictSame(pulls, ['old', 'new']);
+  t.strictSame(pullUsernames, ['old', 'new']);
   t.ok(kubelet.events().some((event) => /^FailedToRetrieveImagePullSecret: .*\(absent\)/.test(event)));
   kubelet.addPod('public', { ...specWithImage('other.io/app'), ...withPullSecrets('new') });
   await kubelet.advanceTime(500);
-  t.equal(pulls.at(-1), undefined, 'secrets of other registries are not sent');
+  t.equal(pullUsernames.at(-1), undefined, 'secrets of other registries are not sent');
   kubelet.addPod('refused', { ...specWithImage('r.io/other'), ...withPullSecrets('old', 'old') });
   await kubelet.advanceTime(500);
   t.ok(
@@ -124,7 +124,7 @@ t.test(
   'imagePullPolicy Always checks the registry each time, and a failure delays the next attempt',
   async (t) => {
     let shouldFail = true;
-    const { kubelet, pulls } = setUp(async () => {
+    const { kubelet, pullUsernames } = setUp(async () => {
       if (shouldFail) throw new RuntimeError('no such host');
     });
     kubelet.addPod('a', specWithImage('web', { imagePullPolicy: 'Always' }));
@@ -133,21 +133,21 @@ t.test(
       reason: 'ImagePullBackOff',
       message: 'Back-off pulling image "web": ErrImagePull: no such host',
     });
-    t.equal(pulls.length, 1);
+    t.equal(pullUsernames.length, 1);
     shouldFail = false;
     await kubelet.advanceTime(10_000);
     t.ok(mainContainerStatus(kubelet.pod('a'))?.ready);
     kubelet.addPod('b', specWithImage('web', { imagePullPolicy: 'Always' }));
     kubelet.addPod('c', specWithImage('web', { imagePullPolicy: 'Never' }));
     await kubelet.advanceTime(1_000);
-    t.equal(pulls.length, 3, 'pod b pulls, pod c does not');
+    t.equal(pullUsernames.length, 3, 'pod b pulls, pod c does not');
     t.ok(mainContainerStatus(kubelet.pod('c'))?.ready);
     kubelet.stop();
   },
 );
 
 t.test('an invalid image name or a corrupt image is reported without a pull', async (t) => {
-  const { kubelet, pulls } = setUp(async () => undefined);
+  const { kubelet, pullUsernames } = setUp(async () => undefined);
   kubelet.runtime.ImageStatus = async () => {
     throw new RuntimeError('blob sha256:12 is damaged');
   };
@@ -160,7 +160,7 @@ t.test('an invalid image name or a corrupt image is reported without a pull', as
       /^Failed to apply default image tag "Web:latest": couldn't parse image name "Web:latest": .*lowercase$/,
   });
   t.match(waitingState(kubelet, 'damaged'), { reason: 'ImageInspectError', message: /is damaged/ });
-  t.strictSame(pulls, []);
+  t.strictSame(pullUsernames, []);
   kubelet.stop();
 });
 
@@ -190,7 +190,7 @@ t.test('a cached private image needs credentials if the user chose Kubernetes 1.
     kubelet.addPod('other', specWithImage('r.io/app'));
     await kubelet.advanceTime(3_000);
     const ready = ['owner', 'other'].map((name) => mainContainerStatus(kubelet.pod(name))?.ready);
-    t.strictSame([...ready, kubelet.api.reasons().includes('NotEnforced')], [true, runsWithoutSecret, warns]);
+    t.strictSame([...ready, kubelet.api.eventReasons().includes('NotEnforced')], [true, runsWithoutSecret, warns]);
     kubelet.stop();
   }
 });

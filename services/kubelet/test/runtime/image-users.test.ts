@@ -26,7 +26,7 @@ t.test('garbage collection keeps an image that a container on another node uses'
   const store = new ImageStore(world, `${directory}/shared`);
   const imagesOnNode = (separateNode: string) =>
     new UnpackedImages(world, { store, toolsDirectory: directory, separateNode });
-  const rootfs = await imagesOnNode('node-1').rootOf([]);
+  const rootfs = await imagesOnNode('node-1').ensureRootfs([]);
   await imagesOnNode('node-1').use(rootfs, `${directory}/container-of-node-1`);
   await imagesOnNode('node-2').collectGarbage([], { includesLayouts: true });
   t.ok(await world.disk.exists(rootfs));

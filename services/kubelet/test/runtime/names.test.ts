@@ -9,7 +9,7 @@ import { promisify } from 'node:util';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import type { DnsConfig, PodSandbox } from '../../src/runtime/cri.js';
-import { podFiles } from '../../src/runtime/namespace/pod-files.js';
+import { buildPodFiles } from '../../src/runtime/namespace/pod-files.js';
 import { PodDnsSetup } from '../../src/runtime/process/names.js';
 
 const world = createRealWorld({ host: 'names-test' });
@@ -47,9 +47,9 @@ t.test('only pods that use the DNS servers of the cluster get KUBELAB_DNS', asyn
 
 t.test('/etc/hosts says whether it has the pod’s names or those of the node', async (t) => {
   const pod = sandbox('/x', dnsConfig);
-  const files = await podFiles(world, pod);
+  const files = await buildPodFiles(world, pod);
   t.match(files['etc-hosts'], /^# Kubernetes-managed hosts file\.\n127\.0\.0\.1\tlocalhost\n/);
-  const hostNetworkFiles = await podFiles(world, { ...pod, hostNetwork: true });
+  const hostNetworkFiles = await buildPodFiles(world, { ...pod, hostNetwork: true });
   const text = readFileSync('/etc/hosts', 'utf8');
   t.ok(hostNetworkFiles['etc-hosts'].startsWith(`# Kubernetes-managed hosts file (host network).\n${text}`));
 });
@@ -98,7 +98,7 @@ async function startServer(t: { teardown(after: () => void): void }, knownName: 
 
 t.test('Node.js programs find cluster names with the search list', async (t) => {
   const server = await startServer(t, 'db.svc.cluster.local');
-  const preload = fileURLToPath(new URL('../../../assets/bind-pod-address.cjs', import.meta.url));
+  const preloadPath = fileURLToPath(new URL('../../../assets/bind-pod-address.cjs', import.meta.url));
   const lookupScript = `
     import { lookup } from 'node:dns';
     import { promisify } from 'node:util';
@@ -112,7 +112,7 @@ t.test('Node.js programs find cluster names with the search list', async (t) => 
     KUBELAB_DNS: JSON.stringify({ ...dnsConfig, servers: [server] }),
     POD_IP: '127.0.0.1',
   };
-  const { stdout } = await execFileAsync(process.execPath, ['--require', preload, '--input-type=module', '-e', lookupScript], {
+  const { stdout } = await execFileAsync(process.execPath, ['--require', preloadPath, '--input-type=module', '-e', lookupScript], {
     env,
   });
   const address = { address: '127.0.0.77', family: 4 };
@@ -137,14 +137,14 @@ t.test('names with many dots are tried as they are first, then with the search l
     };
     dns.lookup = (name, ...others) => others.at(-1)(new Error('not by the search list'));`;
   const directory = t.testdir({ 'machine.cjs': hostResolverStub });
-  const preload = fileURLToPath(new URL('../../../assets/bind-pod-address.cjs', import.meta.url));
+  const preloadPath = fileURLToPath(new URL('../../../assets/bind-pod-address.cjs', import.meta.url));
   const options = ['ndots:1'];
   const env = { ...process.env, KUBELAB_DNS: JSON.stringify({ ...dnsConfig, options, servers: [server] }) };
   const lookupScript = `
     const { lookup } = require('node:dns');
     for (const name of ['db.shop.svc', 'a.example', 'b.example'])
       lookup(name, (error, address) => console.log(name, error?.message ?? address));`;
-  const args = ['--require', `${directory}/machine.cjs`, '--require', preload, '-e', lookupScript];
+  const args = ['--require', `${directory}/machine.cjs`, '--require', preloadPath, '-e', lookupScript];
   const { stdout } = await execFileAsync(process.execPath, args, { env });
   t.strictSame(stdout.trim().split('\n').sort(), [
     'a.example 127.0.0.78',
@@ -154,10 +154,10 @@ t.test('names with many dots are tried as they are first, then with the search l
 });
 
 t.test('Node.js programs get EAI_AGAIN if the DNS server is unreachable', async (t) => {
-  const preload = fileURLToPath(new URL('../../../assets/bind-pod-address.cjs', import.meta.url));
+  const preloadPath = fileURLToPath(new URL('../../../assets/bind-pod-address.cjs', import.meta.url));
   // Nothing listens on port 1.
   const env = { ...process.env, KUBELAB_DNS: JSON.stringify({ ...dnsConfig, servers: ['127.0.0.1:1'] }) };
   const lookupScript = "require('dns').lookup('db', (error) => console.log(error.message))";
-  const { stdout } = await execFileAsync(process.execPath, ['--require', preload, '-e', lookupScript], { env });
+  const { stdout } = await execFileAsync(process.execPath, ['--require', preloadPath, '-e', lookupScript], { env });
   t.equal(stdout, 'getaddrinfo EAI_AGAIN db\n');
 });

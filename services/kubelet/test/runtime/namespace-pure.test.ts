@@ -6,7 +6,7 @@ import type { Pod } from '@kubelab/api';
 import t from 'tap';
 import { mapsSingleId } from '../../src/machine/user-ids.adapter.js';
 import { toLinuxContainerConfig, toLinuxSandboxConfig } from '../../src/pod/containers/linux-config.js';
-import { privateFiles } from '../../src/runtime/namespace/host/host-layout.js';
+import { findPrivateFiles } from '../../src/runtime/namespace/host/host-layout.js';
 import { chooseManifest, imageTag } from '../../src/runtime/namespace/image/oci.js';
 import { nodeResourceNames } from '../../src/runtime/namespace/records.js';
 import { scriptPath } from '../../src/runtime/namespace/shell.js';
@@ -87,7 +87,7 @@ t.test('files that other users cannot read are hidden, except those that contain
   });
   for (const path of ['etc/a key', 'etc/ssl', 'opt/a key', 'opt/secrets', 'opt/node'])
     chmodSync(`${top}/${path}`, 0o700);
-  const hiddenPaths = await privateFiles(world, {
+  const hiddenPaths = await findPrivateFiles(world, {
     configuration: `${top}/etc`,
     programs: [`${top}/opt`, `${top}/missing`],
     neededPaths: [`${top}/opt/node/bin`],

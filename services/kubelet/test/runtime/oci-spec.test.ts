@@ -6,7 +6,7 @@ import { capabilityNames } from '@kubelab/launcher';
 import t from 'tap';
 import { toLinuxContainerConfig, toLinuxSandboxConfig } from '../../src/pod/containers/linux-config.js';
 import { Launcher } from '../../src/runtime/namespace/host/launcher.js';
-import { parseRuntimeLogError, runCommand } from '../../src/runtime/namespace/monitor.js';
+import { parseRuntimeLogError, buildRunCommand } from '../../src/runtime/namespace/monitor.js';
 import {
   capabilitiesOf,
   missingCapabilities,
@@ -136,7 +136,7 @@ t.test('volumes are mounted in order of depth, following symlinks in the image',
       directory: '/c',
       sandboxDirectory: '/pod',
       mounts: paths.map((containerPath) => ({ containerPath, hostPath: '/volume', lockedMountOptions: [] })),
-      resolved: new Map([
+      resolvedPaths: new Map([
         ['/var/run', '/run'],
         ['/var/run/link', '/elsewhere'],
       ]),
@@ -184,7 +184,7 @@ t.test('the built-in runtime rejects features that need crun or runc, with an in
   t.teardown(() => rmSync(directory, { recursive: true }));
   const launcher = await Launcher.install(world, { architecture: 'amd64', directory });
   const run = (spec: ReturnType<typeof specOf>) =>
-    runCommand(
+    buildRunCommand(
       { world, launcher, withoutPivotRoot: false },
       { directory, spec, runtime: { name: 'built-in' }, cgroups: [] },
       { steps: [] },

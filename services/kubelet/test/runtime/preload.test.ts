@@ -8,7 +8,7 @@ import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import t from 'tap';
 
-const preload = fileURLToPath(new URL('../../../assets/bind-pod-address.cjs', import.meta.url));
+const preloadPath = fileURLToPath(new URL('../../../assets/bind-pod-address.cjs', import.meta.url));
 /** Connects to each HOST:PORT and prints the address that the server saw. */
 const clientScript = `
 const { connect } = require('node:net');
@@ -28,7 +28,7 @@ t.test('connections to pods and Services use the pod IP as their source address'
     `127.0.0.1:${port}`,
     `127.96.9.8:${port}:127.9.9.9`,
   ];
-  const child = spawn(process.execPath, ['--require', preload, '-e', clientScript, '--', ...targets], {
+  const child = spawn(process.execPath, ['--require', preloadPath, '-e', clientScript, '--', ...targets], {
     env: { POD_IP: '127.64.9.2', KUBERNETES_SERVICE_HOST: '127.96.0.1' },
     stdio: ['ignore', 'pipe', 'inherit'],
   });
@@ -52,7 +52,7 @@ t.test('servers that listen on all addresses are bound to the pod IP', async (t)
         server.close();
       });
     }`;
-  const child = spawn(process.execPath, ['--require', preload, '-e', server], {
+  const child = spawn(process.execPath, ['--require', preloadPath, '-e', server], {
     env: { POD_IP: '127.64.9.2' },
     stdio: ['ignore', 'pipe', 'inherit'],
   });

@@ -117,7 +117,7 @@ t.test('only two conditions decide whether a runtime is ready, and systemd gets 
   const directory = await mkdtemp(`${tmpdir()}/kubelab-cri-`);
   let cgroupDriver: 'SYSTEMD' | 'CGROUPFS' | undefined;
   let hasSystemdCgroup = false;
-  let parent: string | undefined;
+  let cgroupParent: string | undefined;
   const stopServer = await serveCri(`${directory}/s`, {
     runtimeConfig: () => {
       if (cgroupDriver === undefined) throw new GrpcError(grpcCode.unimplemented, 'containerd 1');
@@ -133,7 +133,7 @@ t.test('only two conditions decide whether a runtime is ready, and systemd gets 
       return { status: { conditions }, info: verbose ? [{ key: 'config', value }] : [] };
     },
     createContainer: ({ sandboxConfig }) => {
-      parent = sandboxConfig?.linux?.cgroupParent;
+      cgroupParent = sandboxConfig?.linux?.cgroupParent;
       return { containerId: 'c' };
     },
   });
@@ -160,7 +160,7 @@ t.test('only two conditions decide whether a runtime is ready, and systemd gets 
     [cgroupDriver, hasSystemdCgroup] = row;
     await runtime.status();
     await runtime.CreateContainer('u', { ...container, attempt });
-    t.equal(parent, row[2], `driver ${cgroupDriver}, SystemdCgroup ${hasSystemdCgroup}`);
+    t.equal(cgroupParent, row[2], `driver ${cgroupDriver}, SystemdCgroup ${hasSystemdCgroup}`);
   }
 });
 
@@ -288,7 +288,7 @@ t.test('a container that was just removed has no log to rotate', async (t) => {
 t.test('on a full disk, unused images are removed, the least recently used first', async (t) => {
   const directory = t.testdir({});
   const socket = `${await mkdtemp(`${tmpdir()}/cri-`)}/s`;
-  const removed: string[] = [];
+  const removalAttempts: string[] = [];
   let nowMs = 0;
   let used = 'sha256:a';
   const image = (id: string, pinned = false) => ({ id: `sha256:${id}`, repoTags: [`${id}:1`], pinned });
@@ -306,30 +306,30 @@ t.test('on a full disk, unused images are removed, the least recently used first
     // The second container belongs to another CRI client and refers to its image by tag.
     listContainers: () => ({ containers: [{ imageRef: used }, { image: { image: 'd:1' } }] }),
     removeImage: ({ image: spec }) => {
-      removed.push(spec?.image ?? '');
+      removalAttempts.push(spec?.image ?? '');
       if (spec?.image === 'sha256:b') throw new Error('busy');
       return {};
     },
   });
-  const real = createRealWorld({ host: 'remote-test' });
-  const world = { ...real, clock: { ...real.clock, nowMs: () => nowMs, monotonicMs: () => nowMs } };
+  const realWorld = createRealWorld({ host: 'remote-test' });
+  const world = { ...realWorld, clock: { ...realWorld.clock, nowMs: () => nowMs, monotonicMs: () => nowMs } };
   const runtime = new RemoteRuntime({ world, dataDirectory: directory, socket, nodeIp: '10.0.0.1' });
   t.teardown(() => {
     runtime.close();
     stop();
   });
   await runtime.CollectImages(async () => true);
-  t.strictSame(removed, [], 'all images are too new');
+  t.strictSame(removalAttempts, [], 'all images are too new');
   nowMs = 300_000;
   await runtime.CollectImages(async () => false);
-  t.strictSame(removed, [], 'the disk is not full');
+  t.strictSame(removalAttempts, [], 'the disk is not full');
   used = 'sha256:none';
   nowMs = 500_000;
   await t.rejects(
-    runtime.CollectImages(async () => removed.length < 3),
+    runtime.CollectImages(async () => removalAttempts.length < 3),
     /busy/,
   );
-  t.strictSame(removed, ['sha256:b', 'sha256:c', 'sha256:a'], 'one failure does not stop the other removals');
+  t.strictSame(removalAttempts, ['sha256:b', 'sha256:c', 'sha256:a'], 'one failure does not stop the other removals');
 });
 
 t.test('a node whose runtime was removed can be ended, with a message', async (t) => {

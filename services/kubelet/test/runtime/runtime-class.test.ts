@@ -7,7 +7,7 @@ import { readMachine } from '../../src/machine/machine.adapter.js';
 import type { ContainerRuntime, ContainerStatus } from '../../src/runtime/cri.js';
 import { findNamespaceRuntimeProblems } from '../../src/runtime/namespace/host/preflight.js';
 import { openRuntime } from '../../src/runtime/open.js';
-import { recordedProcess } from '../../src/runtime/recorded.js';
+import { readRecordedProcess } from '../../src/runtime/recorded.js';
 import {
   eventually,
   freshDirectory,
@@ -146,7 +146,7 @@ t.test('a namespace runtime node runs pods with the handler `process` as host pr
     'a restarted kubelet keeps the pods of both runtimes',
   );
 
-  const shimOf = ({ logPath }: ContainerStatus) => recordedProcess(world, logPath.replace(/log$/, 'shim'));
+  const shimOf = ({ logPath }: ContainerStatus) => readRecordedProcess(world, logPath.replace(/log$/, 'shim'));
   const shims = await Promise.all((await kubelet.runtime.ListContainers()).map(shimOf));
   t.equal(shims.filter((shim) => shim !== undefined).length, 4);
   await kubelet.stop();

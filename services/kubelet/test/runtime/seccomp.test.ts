@@ -43,28 +43,28 @@ function runFilter(
 }
 
 t.test('RuntimeDefault refuses calls that escape namespaces, unless a capability allows them', async () => {
-  const plain = compileProfile(buildDefaultProfile('amd64', []), syscallTables);
+  const defaultFilter = compileProfile(buildDefaultProfile('amd64', []), syscallTables);
   const adminFilter = compileProfile(buildDefaultProfile('amd64', ['CAP_SYS_ADMIN']), syscallTables);
   for (const name of ['read', 'openat', 'execve', 'futex_waitv', 'seccomp', 'ptrace'])
-    assert.equal(runFilter(plain, name), allowAction, name);
+    assert.equal(runFilter(defaultFilter, name), allowAction, name);
   for (const name of ['mount', 'unshare', 'keyctl', 'bpf', 'chroot', 'io_uring_setup'])
-    assert.equal(runFilter(plain, name), errno + 1, name);
+    assert.equal(runFilter(defaultFilter, name), errno + 1, name);
   for (const name of ['mount', 'unshare', 'bpf', 'clone3']) assert.equal(runFilter(adminFilter, name), allowAction, name);
   assert.equal(runFilter(adminFilter, 'keyctl'), errno + 1);
-  assert.equal(runFilter(plain, 'clone3'), errno + 38);
-  assert.equal(runFilter(plain, 'clone', [0x11n]), allowAction);
-  assert.equal(runFilter(plain, 'clone', [0x10000011n]), errno + 1, 'a user namespace');
-  assert.equal(runFilter(plain, 'socket', [2n]), allowAction);
-  for (const family of [38n, 40n]) assert.equal(runFilter(plain, 'socket', [family]), errno + 1);
-  for (const family of [39n, 41n]) assert.equal(runFilter(plain, 'socket', [family]), allowAction);
-  assert.equal(runFilter(plain, '452'), allowAction, 'fchmodat2');
-  assert.equal(runFilter(plain, 'personality', [0xffffffffn]), allowAction);
-  assert.equal(runFilter(plain, 'personality', [0x400000n]), errno + 38);
-  assert.equal(runFilter(plain, '9999'), errno + 38, 'a call of a later kernel');
-  assert.equal(runFilter(plain, String(0x40000000 + 165)), errno + 38, 'mount through the x32 interface');
-  assert.equal(runFilter(plain, 'mount', [], x86), errno + 1);
-  assert.equal(runFilter(plain, 'read', [], x86), allowAction);
-  assert.equal(runFilter(plain, 'read', [], { ...x64, auditArch: 1 }), errno + 38, 'another architecture');
+  assert.equal(runFilter(defaultFilter, 'clone3'), errno + 38);
+  assert.equal(runFilter(defaultFilter, 'clone', [0x11n]), allowAction);
+  assert.equal(runFilter(defaultFilter, 'clone', [0x10000011n]), errno + 1, 'a user namespace');
+  assert.equal(runFilter(defaultFilter, 'socket', [2n]), allowAction);
+  for (const family of [38n, 40n]) assert.equal(runFilter(defaultFilter, 'socket', [family]), errno + 1);
+  for (const family of [39n, 41n]) assert.equal(runFilter(defaultFilter, 'socket', [family]), allowAction);
+  assert.equal(runFilter(defaultFilter, '452'), allowAction, 'fchmodat2');
+  assert.equal(runFilter(defaultFilter, 'personality', [0xffffffffn]), allowAction);
+  assert.equal(runFilter(defaultFilter, 'personality', [0x400000n]), errno + 38);
+  assert.equal(runFilter(defaultFilter, '9999'), errno + 38, 'a call of a later kernel');
+  assert.equal(runFilter(defaultFilter, String(0x40000000 + 165)), errno + 38, 'mount through the x32 interface');
+  assert.equal(runFilter(defaultFilter, 'mount', [], x86), errno + 1);
+  assert.equal(runFilter(defaultFilter, 'read', [], x86), allowAction);
+  assert.equal(runFilter(defaultFilter, 'read', [], { ...x64, auditArch: 1 }), errno + 38, 'another architecture');
 });
 
 t.test('each operator compares all 64 bits of an argument', async () => {

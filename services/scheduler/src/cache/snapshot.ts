@@ -50,7 +50,7 @@ export class Snapshot {
 
   /** Applies the changes of the cache. Returns the number of copied nodes. */
   update(cache: SchedulerCache): number {
-    let reorder = false;
+    let needsReorder = false;
     let copiedCount = 0;
     for (const [name, node] of cache.takeChanged()) {
       const oldNode = this.#nodesByName.get(name);
@@ -58,17 +58,17 @@ export class Snapshot {
       if (oldNode !== undefined && oldNode.generation === node?.generation) continue;
       const newNode = node?.clone();
       copiedCount += 1;
-      this.terms.replace(oldNode, newNode);
+      this.terms.updateNode(oldNode, newNode);
       this.#countImages(oldNode, newNode);
       if (newNode === undefined) this.#nodesByName.delete(name);
       else this.#nodesByName.set(name, newNode);
       const index = this.#indexByName.get(name);
       if (newNode !== undefined && index !== undefined && zoneOf(oldNode?.node) === zoneOf(newNode.node))
         this.#nodes[index] = newNode;
-      else reorder = true;
+      else needsReorder = true;
       this.#changeLog.push(name);
     }
-    if (reorder) this.#interleaveZones();
+    if (needsReorder) this.#interleaveZones();
     if (this.#changeLog.length > changeLogMax) {
       this.#changeLogStart += this.#changeLog.length;
       this.#changeLog = [];

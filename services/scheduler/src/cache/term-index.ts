@@ -27,7 +27,7 @@ export class TermIndex {
     preferredAnti: new Map(),
   };
 
-  replace(oldNode: NodeInfo | undefined, newNode: NodeInfo | undefined): void {
+  updateNode(oldNode: NodeInfo | undefined, newNode: NodeInfo | undefined): void {
     const countBefore = oldNode?.podsWithAffinity ?? 0;
     const countAfter = newNode?.podsWithAffinity ?? 0;
     if (countBefore === 0 && countAfter === 0) return;

@@ -31,7 +31,7 @@ export interface Pool {
 }
 
 /** Returns a function that finds the pools which a node can use. */
-export function poolFinder(
+export function createPoolFinder(
   slices: readonly ResourceSlice[],
   rules: readonly DeviceTaintRule[] = [],
 ): (node: Node) => Pool[] {
@@ -44,7 +44,7 @@ export function poolFinder(
     const accessibleSlices = shared.filter(({ slice, matches }) => slice.spec.allNodes === true || matches(node));
     const usable = [...(slicesByNode.get(node.metadata.name) ?? []), ...accessibleSlices.map(({ slice }) => slice)];
     const slicesByPool = groupBy(usable, ({ spec }) => `${spec.driver}/${spec.pool.name}`);
-    return [...slicesByPool].map(([id, poolSlices]) => poolOf(id, poolSlices, rules));
+    return [...slicesByPool].map(([id, poolSlices]) => buildPool(id, poolSlices, rules));
   };
 }
 
@@ -58,7 +58,7 @@ function groupBy(slices: readonly ResourceSlice[], keyOf: (slice: ResourceSlice)
   return groups;
 }
 
-function poolOf(id: string, slices: readonly ResourceSlice[], rules: readonly DeviceTaintRule[]): Pool {
+function buildPool(id: string, slices: readonly ResourceSlice[], rules: readonly DeviceTaintRule[]): Pool {
   const generationOf = ({ spec }: ResourceSlice) => Number(spec.pool.generation ?? 0);
   const latestGeneration = Math.max(...slices.map(generationOf));
   const currentSlices = slices.filter((slice) => generationOf(slice) === latestGeneration).map(({ spec }) => spec);

@@ -45,16 +45,16 @@ export interface Alternative {
 export type RequestAlternatives = readonly Alternative[];
 
 /** Returns the requests of all claims, or an error message if a DeviceClass does not exist. */
-export function requestsOf(
+export function resolveDeviceRequests(
   claims: readonly ResourceClaim[],
   classes: Listers['deviceClasses'],
 ): RequestAlternatives[] | string {
   const requests: RequestAlternatives[] = [];
   for (const claim of claims)
-    for (const { name: parent, exactly, firstAvailable = [] } of claim.spec?.devices?.requests ?? []) {
+    for (const { name: requestName, exactly, firstAvailable = [] } of claim.spec?.devices?.requests ?? []) {
       const entries = exactly
-        ? [{ ...exactly, name: parent }]
-        : firstAvailable.map((entry) => ({ ...entry, name: `${parent}/${entry.name}` }));
+        ? [{ ...exactly, name: requestName }]
+        : firstAvailable.map((entry) => ({ ...entry, name: `${requestName}/${entry.name}` }));
       const alternatives: Alternative[] = [];
       for (const entry of entries) {
         const {

@@ -23,7 +23,7 @@ const defaultMemoryBytes = 200 * 1024 * 1024;
  * Caches parsed quantities, because the same texts, such as `100m`, occur often. The
  * cache is cleared when it is full.
  */
-const parsedMax = 4_096;
+const parseCacheMax = 4_096;
 const parsedUnits = new Map<string, number>();
 const parsedMillis = new Map<string, number>();
 
@@ -33,7 +33,7 @@ function parseCached(cache: Map<string, number>, text: string, unitNanos: bigint
   const nanos = parseQuantity(text)?.nanos ?? 0n;
   // Rounds away from zero, like Quantity.Value() and MilliValue().
   const value = Number((nanos + (nanos > 0n ? unitNanos - 1n : 0n)) / unitNanos);
-  if (cache.size >= parsedMax) cache.clear();
+  if (cache.size >= parseCacheMax) cache.clear();
   cache.set(text, value);
   return value;
 }
@@ -107,30 +107,30 @@ function containerRequests(pod: Pod, container: Container, withDefaults: boolean
  */
 export function podRequests(pod: Pod, options: { readonly withDefaults: boolean }): Amounts {
   const { spec } = pod;
-  const podLevel = spec?.resources?.requests;
+  const podLevelRequests = spec?.resources?.requests;
   const total: ResourceTotals = new Map();
   const addTotals = (target: ResourceTotals, other: ReadonlyMap<string, number>) => {
     for (const [name, value] of other) target.set(name, (target.get(name) ?? 0) + value);
   };
   for (const container of spec?.containers ?? [])
-    addTotals(total, containerRequests(pod, container, options.withDefaults && podLevel === undefined));
+    addTotals(total, containerRequests(pod, container, options.withDefaults && podLevelRequests === undefined));
   const sidecars: ResourceTotals = new Map();
-  const peak: ResourceTotals = new Map();
+  const initPeak: ResourceTotals = new Map();
   for (const container of spec?.initContainers ?? []) {
-    const initRequests = containerRequests(pod, container, options.withDefaults && podLevel === undefined);
+    const initRequests = containerRequests(pod, container, options.withDefaults && podLevelRequests === undefined);
     if (container.restartPolicy === 'Always') {
       addTotals(total, initRequests);
       addTotals(sidecars, initRequests);
-      raiseToMax(peak, sidecars);
+      raiseToMax(initPeak, sidecars);
     } else {
       addTotals(initRequests, sidecars);
-      raiseToMax(peak, initRequests);
+      raiseToMax(initPeak, initRequests);
     }
   }
-  raiseToMax(total, peak);
-  for (const name in podLevel) {
+  raiseToMax(total, initPeak);
+  for (const name in podLevelRequests) {
     const currentQuantity = pod.status?.resources?.requests?.[name];
-    const desiredQuantity = currentQuantity !== undefined && isResizeInfeasible(pod) ? currentQuantity : podLevel[name];
+    const desiredQuantity = currentQuantity !== undefined && isResizeInfeasible(pod) ? currentQuantity : podLevelRequests[name];
     total.set(name, Math.max(quantityOf(name, desiredQuantity ?? '0'), quantityOf(name, currentQuantity ?? '0')));
   }
   addQuantities(total, spec?.overhead);

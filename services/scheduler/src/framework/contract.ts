@@ -99,7 +99,7 @@ export interface NodeFilter {
    * Simulates that a pod is removed from the node. This method must exactly undo addPod of the same pod, and
    * vice versa.
    */
-  removePod?(removed: PodInfo, node: NodeInfo): void;
+  removePod?(removedPod: PodInfo, node: NodeInfo): void;
 }
 
 export interface NodeScorer {
@@ -128,7 +128,7 @@ export interface FailedCycle {
   /** Runs all filters of the cycle, taking nominated pods into account. */
   filter(node: NodeInfo): Status | undefined;
   addPod(addedPod: PodInfo, node: NodeInfo): void;
-  removePod(removed: PodInfo, node: NodeInfo): void;
+  removePod(removedPod: PodInfo, node: NodeInfo): void;
 }
 
 export interface PostFilterResult {
@@ -214,7 +214,7 @@ export interface Nominations {
 /** The dependencies of plugins. */
 export interface Handle extends Versioned {
   /** Called with the number of victims when a preemption begins. */
-  readonly preempted?: (victims: number) => void;
+  readonly onPreemption?: (victims: number) => void;
   readonly listers: Listers;
   readonly nominations: Nominations;
   readonly actions: SchedulerActions;

@@ -5,10 +5,10 @@ import type { Pod } from '@kubelab/api';
  * selects nodes by metadata.name, as for pods of a DaemonSet. Otherwise returns undefined.
  */
 export function requiredNodeNames(pod: Pod): ReadonlySet<string> | undefined {
-  const required = pod.spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
-  if (required === undefined || required.nodeSelectorTerms.length === 0) return undefined;
+  const requiredAffinity = pod.spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
+  if (requiredAffinity === undefined || requiredAffinity.nodeSelectorTerms.length === 0) return undefined;
   const nodeNames = new Set<string>();
-  for (const term of required.nodeSelectorTerms) {
+  for (const term of requiredAffinity.nodeSelectorTerms) {
     const nameRequirements = (term.matchFields ?? []).filter(
       ({ key, operator }) => key === 'metadata.name' && operator === 'In',
     );

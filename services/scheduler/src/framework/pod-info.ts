@@ -28,7 +28,7 @@ export interface PodInfo {
   /**
    * Tests a node against the pod's nodeSelector and required node affinity. Undefined if the pod has neither.
    */
-  readonly requiredNodes: NodeMatcher | undefined;
+  readonly matchesNode: NodeMatcher | undefined;
   /** The keys of the pod's PVCs, such as `default/data`, including the PVCs of ephemeral volumes. */
   readonly claimKeys: readonly string[];
   readonly terminating: boolean;
@@ -47,17 +47,17 @@ const noAffinities: PodAffinities = {
 function affinitiesOf(pod: Pod): PodAffinities {
   const { podAffinity, podAntiAffinity } = pod.spec?.affinity ?? {};
   if (podAffinity === undefined && podAntiAffinity === undefined) return noAffinities;
-  const required = (terms: typeof podAffinity) =>
+  const compileRequired = (terms: typeof podAffinity) =>
     (terms?.requiredDuringSchedulingIgnoredDuringExecution ?? []).map((term) => compileTerm(pod, term));
-  const preferred = (terms: typeof podAffinity) =>
+  const compilePreferred = (terms: typeof podAffinity) =>
     (terms?.preferredDuringSchedulingIgnoredDuringExecution ?? []).map(({ podAffinityTerm, weight }) =>
       compileTerm(pod, podAffinityTerm, weight),
     );
   return {
-    required: required(podAffinity),
-    requiredAnti: required(podAntiAffinity),
-    preferred: preferred(podAffinity),
-    preferredAnti: preferred(podAntiAffinity),
+    required: compileRequired(podAffinity),
+    requiredAnti: compileRequired(podAntiAffinity),
+    preferred: compilePreferred(podAffinity),
+    preferredAnti: compilePreferred(podAntiAffinity),
   };
 }
 
@@ -93,7 +93,7 @@ export function createPodInfo(pod: Pod): PodInfo {
     scoredRequests: podRequests(pod, { withDefaults: true }),
     hostPorts: hostPortsOf(pod),
     affinities: affinitiesOf(pod),
-    requiredNodes: compileRequiredAffinity(pod),
+    matchesNode: compileRequiredAffinity(pod),
     claimKeys: claimNames(pod).map(({ name }) => `${namespace}/${name}`),
     terminating: pod.metadata.deletionTimestamp !== undefined,
     startedMs: started === undefined ? Number.POSITIVE_INFINITY : Date.parse(started),

@@ -122,7 +122,7 @@ function unschedulableDecision(context: CycleContext, search: NodeSearch): Decis
   const diagnosis = { nodes: context.snapshot.nodes.length, rejectedNodes, exclusionStatus, preFilterRejection };
   const plugins = new Set([...countStatuses(rejectedNodes).keys()].map(({ plugin }) => plugin));
   for (const status of [exclusionStatus, preFilterRejection]) if (status !== undefined) plugins.add(status.plugin);
-  const postFilterResult = context.dryRun === true ? undefined : postFilter(context.profile, search.toFailedCycle());
+  const postFilterResult = context.dryRun === true ? undefined : runPostFilterPlugins(context.profile, search.toFailedCycle());
   const message = postFilterResult?.message
     ? `${formatFitError(diagnosis)} ${postFilterResult.message}`
     : formatFitError(diagnosis);
@@ -133,7 +133,7 @@ function unschedulableDecision(context: CycleContext, search: NodeSearch): Decis
  * Runs the postFilter plugins until one nominates a node or returns a final result. If no plugin does, joins
  * all their messages.
  */
-function postFilter(profile: Profile, failedCycle: FailedCycle): PostFilterResult {
+function runPostFilterPlugins(profile: Profile, failedCycle: FailedCycle): PostFilterResult {
   const messages: string[] = [];
   let nominatedNode: string | undefined;
   for (const plugin of profile.plugins.postFilter) {

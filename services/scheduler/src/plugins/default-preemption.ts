@@ -154,16 +154,16 @@ function selectVictims(
   const potentialVictims = originalNode.pods.filter(({ priority }) => priority < pod.priority);
   if (potentialVictims.length === 0) return noVictimsStatus;
   const node = originalNode.clone();
-  const removed = new Set<PodInfo>();
-  const remove = (victim: PodInfo) => {
+  const removedPods = new Set<PodInfo>();
+  const simulateRemoval = (victim: PodInfo) => {
     failedCycle.removePod(victim, node);
-    removed.add(victim);
+    removedPods.add(victim);
   };
-  const putBack = (victim: PodInfo) => {
+  const undoRemoval = (victim: PodInfo) => {
     failedCycle.addPod(victim, node);
-    removed.delete(victim);
+    removedPods.delete(victim);
   };
-  for (const victim of potentialVictims) remove(victim);
+  for (const victim of potentialVictims) simulateRemoval(victim);
   try {
     const status = failedCycle.filter(node);
     if (status !== undefined) return status;
@@ -171,22 +171,22 @@ function selectVictims(
     const victims: PodInfo[] = [];
     let violations = 0;
     for (const victim of [...violating, ...nonViolating]) {
-      putBack(victim);
+      undoRemoval(victim);
       if (failedCycle.filter(node) === undefined) continue;
-      remove(victim);
+      simulateRemoval(victim);
       victims.push(victim);
       if (violating.includes(victim)) violations += 1;
     }
     return { victims: victims.sort(victimOrder), violations };
   } finally {
     // Undo the simulated removals, because the filters' state is shared with the other nodes.
-    for (const victim of [...removed]) putBack(victim);
+    for (const victim of [...removedPods]) undoRemoval(victim);
   }
 }
 
 /** Deletes the victims. Returns false if an API call failed, so that some victims may remain. */
 async function evictVictims({ node, victims }: Candidate, preemptor: PodInfo, handle: Handle): Promise<boolean> {
-  handle.preempted?.(victims.length);
+  handle.onPreemption?.(victims.length);
   try {
     // Clear the nominations of lower-priority pods on this node, so that they are rescheduled immediately.
     const displacedPods = handle.nominations

@@ -9,13 +9,13 @@ import {
   type Node,
   type Pod,
   type ResourceResourceClaim as ResourceClaim,
-  resourceClaimSource,
+  resolveResourceClaim,
 } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import { allocationOf } from '../devices/allocation.js';
 import { AssumedAllocations } from '../devices/assumed-allocations.js';
-import { poolFinder } from '../devices/pools.js';
-import { AllocationError, requestsOf } from '../devices/requests.js';
+import { createPoolFinder } from '../devices/pools.js';
+import { AllocationError, resolveDeviceRequests } from '../devices/requests.js';
 import { type DeviceChoice, DeviceSearch } from '../devices/search.js';
 import type {
   FailedCycle,
@@ -115,14 +115,14 @@ function beginAttempt(pod: Pod, listers: Listers, assumedAllocations: AssumedAll
   const claimBeingAllocated = unallocated.find((claim) => assumedAllocations.has(claim));
   if (claimBeingAllocated !== undefined)
     return `resource claim ${keyOf(claimBeingAllocated)} is in the process of being allocated`;
-  const requests = requestsOf(unallocated, listers.deviceClasses);
+  const requests = resolveDeviceRequests(unallocated, listers.deviceClasses);
   if (typeof requests === 'string') return requests;
-  const poolsOn = poolFinder(listers.resourceSlices.list(), listers.deviceTaintRules.list());
+  const findPools = createPoolFinder(listers.resourceSlices.list(), listers.deviceTaintRules.list());
   const usedDeviceIds = assumedAllocations.devicesInUse();
   const blockingClaims = new Set<ResourceClaim>();
   const chooseDevices = (node: Node) => {
     try {
-      const choices = new DeviceSearch(requests, poolsOn(node), usedDeviceIds).run();
+      const choices = new DeviceSearch(requests, findPools(node), usedDeviceIds).run();
       if (typeof choices === 'string') return searchFailures[choices];
       const unreachableClaims = claims.filter((claim) => !canAccessDevices(node, claim));
       for (const claim of unreachableClaims) blockingClaims.add(claim);
@@ -201,7 +201,7 @@ function resourceClaimsOf(pod: Pod, listers: Listers): ResourceClaim[] | string 
   const { metadata, spec } = pod;
   const claims: ResourceClaim[] = [];
   for (const entry of spec?.resourceClaims ?? []) {
-    const source = resourceClaimSource(pod, entry);
+    const source = resolveResourceClaim(pod, entry);
     if (source === undefined)
       return `pod "${metadata.namespace}/${metadata.name}": ResourceClaim not created yet`;
     if (source.resourceClaimName === undefined) continue;

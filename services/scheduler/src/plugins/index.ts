@@ -47,7 +47,7 @@ export const allPlugins: readonly {
   {
     name: 'NodeResourcesFit',
     weight: 1,
-    create: (pluginArgs) => resourcesFit(args.resourcesFitArgs(pluginArgs)),
+    create: (pluginArgs) => resourcesFit(args.parseResourcesFitArgs(pluginArgs)),
   },
   { name: 'VolumeRestrictions', create: (_pluginArgs, handle) => volumeRestrictions(handle) },
   { name: 'NodeVolumeLimits', create: (_pluginArgs, handle) => volumeLimits(handle) },
@@ -70,7 +70,7 @@ export const allPlugins: readonly {
   { name: 'NodeDeclaredFeatures', create: declaredFeatures },
   {
     name: 'DefaultPreemption',
-    create: (pluginArgs, handle) => defaultPreemption(args.preemptionArgs(pluginArgs), handle),
+    create: (pluginArgs, handle) => defaultPreemption(args.parsePreemptionArgs(pluginArgs), handle),
   },
   {
     name: 'NodeResourcesBalancedAllocation',

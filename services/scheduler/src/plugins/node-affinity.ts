@@ -28,7 +28,7 @@ function compilePreferences(terms: readonly PreferredSchedulingTerm[] | undefine
     .map(({ weight, preference }) => ({ weight, matches: compileNodeTerm(preference) }));
 }
 
-const preferredOf = (pod: Pod) =>
+const preferredTermsOf = (pod: Pod) =>
   pod.spec?.affinity?.nodeAffinity?.preferredDuringSchedulingIgnoredDuringExecution;
 
 /**
@@ -36,23 +36,23 @@ const preferredOf = (pod: Pod) =>
  * the pod's own rules.
  */
 export function nodeAffinity(args: { readonly addedAffinity?: NodeAffinity } = {}): Plugin {
-  const required = args.addedAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
-  const matchesAddedAffinity = required === undefined ? undefined : compileNodeTerms(required.nodeSelectorTerms);
+  const addedRequirement = args.addedAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
+  const matchesAddedAffinity = addedRequirement === undefined ? undefined : compileNodeTerms(addedRequirement.nodeSelectorTerms);
   const addedPreferences = compilePreferences(
     args.addedAffinity?.preferredDuringSchedulingIgnoredDuringExecution,
   );
   const matchesAllAffinity = (info: PodInfo, node: Node) =>
     (matchesAddedAffinity === undefined || matchesAddedAffinity(node)) &&
-    (info.requiredNodes === undefined || info.requiredNodes(node));
+    (info.matchesNode === undefined || info.matchesNode(node));
   return {
     name,
     preFilter: (info) => {
-      const podTerms = info.requiredNodes;
-      if (podTerms === undefined && matchesAddedAffinity === undefined) return undefined;
+      const matchesPodAffinity = info.matchesNode;
+      if (matchesPodAffinity === undefined && matchesAddedAffinity === undefined) return undefined;
       const filter: NodeFilter = {
         filter: ({ node }) => {
           if (matchesAddedAffinity !== undefined && !matchesAddedAffinity(node)) return addedAffinityMismatch;
-          return podTerms !== undefined && !podTerms(node) ? nodeAffinityMismatch : undefined;
+          return matchesPodAffinity !== undefined && !matchesPodAffinity(node) ? nodeAffinityMismatch : undefined;
         },
       };
       const nodes = requiredNodeNames(info.pod);
@@ -60,7 +60,7 @@ export function nodeAffinity(args: { readonly addedAffinity?: NodeAffinity } = {
       return nodes === undefined ? { filter } : { filter, nodes };
     },
     preScore: ({ pod }) => {
-      const preferences = [...addedPreferences, ...compilePreferences(preferredOf(pod))];
+      const preferences = [...addedPreferences, ...compilePreferences(preferredTermsOf(pod))];
       if (preferences.length === 0) return undefined;
       return {
         score: ({ node }) => {

@@ -15,14 +15,14 @@ export type Args = ConfigReader | undefined;
 const typeFields = ['apiVersion', 'kind'] as const;
 const operators = ['In', 'NotIn', 'Exists', 'DoesNotExist', 'Gt', 'Lt'] as const;
 
-function resourceWeights(reader: ConfigReader): ResourceWeight[] {
+function parseResourceWeights(reader: ConfigReader): ResourceWeight[] {
   return reader.list().map((item) => ({
     name: item.allowFields('name', 'weight').field('name').string(),
     weight: item.field('weight').optional((weight) => weight.int(1, 100)) ?? 1,
   }));
 }
 
-export function resourcesFitArgs(args: Args): ResourcesFitArgs {
+export function parseResourcesFitArgs(args: Args): ResourcesFitArgs {
   if (args === undefined) return {};
   args.allowFields(...typeFields, 'ignoredResources', 'ignoredResourceGroups', 'scoringStrategy');
   return {
@@ -40,7 +40,7 @@ function scoringStrategy(reader: ConfigReader): ScoringStrategy {
   if (type === 'RequestedToCapacityRatio' && points === undefined) shape.fail('at least one point is needed');
   return {
     type,
-    resources: reader.field('resources').optional(resourceWeights),
+    resources: reader.field('resources').optional(parseResourceWeights),
     shape: points,
   };
 }
@@ -59,21 +59,21 @@ export function parseBalancedAllocationArgs(args: Args): { readonly resources?: 
   const resources = args
     ?.allowFields(...typeFields, 'resources')
     .field('resources')
-    .optional(resourceWeights);
+    .optional(parseResourceWeights);
   return resources === undefined ? {} : { resources };
 }
 
 export function parseNodeAffinityArgs(args: Args): { readonly addedAffinity?: NodeAffinity } {
   const affinityReader = args?.allowFields(...typeFields, 'addedAffinity').field('addedAffinity');
   if (affinityReader === undefined || affinityReader.isAbsent) return {};
-  const required = affinityReader.field('requiredDuringSchedulingIgnoredDuringExecution');
-  const preferred = affinityReader.field('preferredDuringSchedulingIgnoredDuringExecution');
+  const requiredReader = affinityReader.field('requiredDuringSchedulingIgnoredDuringExecution');
+  const preferredReader = affinityReader.field('preferredDuringSchedulingIgnoredDuringExecution');
   return {
     addedAffinity: {
-      requiredDuringSchedulingIgnoredDuringExecution: required.optional((selector) => ({
+      requiredDuringSchedulingIgnoredDuringExecution: requiredReader.optional((selector) => ({
         nodeSelectorTerms: selector.field('nodeSelectorTerms').list().map(parseNodeSelectorTerm),
       })),
-      preferredDuringSchedulingIgnoredDuringExecution: preferred.list().map((term) => ({
+      preferredDuringSchedulingIgnoredDuringExecution: preferredReader.list().map((term) => ({
         weight: term.field('weight').int(1, 100),
         preference: parseNodeSelectorTerm(term.field('preference')),
       })),
@@ -82,7 +82,7 @@ export function parseNodeAffinityArgs(args: Args): { readonly addedAffinity?: No
 }
 
 function parseNodeSelectorTerm(reader: ConfigReader): NodeSelectorTerm {
-  const requirements = (listReader: ConfigReader) =>
+  const parseRequirements = (listReader: ConfigReader) =>
     listReader.list().map(
       (entry): NodeSelectorRequirement => ({
         key: entry.field('key').string(),
@@ -91,8 +91,8 @@ function parseNodeSelectorTerm(reader: ConfigReader): NodeSelectorTerm {
       }),
     );
   return {
-    matchExpressions: requirements(reader.field('matchExpressions')),
-    matchFields: requirements(reader.field('matchFields')),
+    matchExpressions: parseRequirements(reader.field('matchExpressions')),
+    matchFields: parseRequirements(reader.field('matchFields')),
   };
 }
 
@@ -124,7 +124,7 @@ export function topologySpreadArgs(args: Args): TopologySpreadArgs {
   return { defaultingType: type, defaultConstraints: constraints };
 }
 
-export function preemptionArgs(args: Args): PreemptionArgs {
+export function parsePreemptionArgs(args: Args): PreemptionArgs {
   if (args === undefined) return {};
   args.allowFields(...typeFields, 'minCandidateNodesPercentage', 'minCandidateNodesAbsolute');
   return {

@@ -92,13 +92,13 @@ function earliestStartMs(victims: readonly PodInfo[]): number {
 }
 
 export function pickCandidate(candidates: readonly Candidate[]): Candidate | undefined {
-  let remaining = candidates;
+  let bestCandidates = candidates;
   for (const criterion of criteria) {
-    if (remaining.length <= 1) break;
-    const values = remaining.map(criterion);
+    if (bestCandidates.length <= 1) break;
+    const values = bestCandidates.map(criterion);
     let lowest = Number.POSITIVE_INFINITY;
     for (const value of values) if (value < lowest) lowest = value;
-    remaining = remaining.filter((_candidate, index) => values[index] === lowest);
+    bestCandidates = bestCandidates.filter((_candidate, index) => values[index] === lowest);
   }
-  return remaining[0];
+  return bestCandidates[0];
 }

@@ -25,15 +25,15 @@ export interface Share {
  * `resourceShares` reuses these result objects on every call, so that scoring does not allocate memory.
  * Callers must use them immediately.
  */
-const pool: Share[] = [];
-const poolLists = new Map<number, Share[]>();
+const sharePool: Share[] = [];
+const shareListsByLength = new Map<number, Share[]>();
 
 function pooledShares(length: number): Share[] {
-  let shares = poolLists.get(length);
+  let shares = shareListsByLength.get(length);
   if (shares === undefined) {
-    while (pool.length < length) pool.push({ capacity: 0, requested: 0, weight: 0 });
-    shares = pool.slice(0, length);
-    poolLists.set(length, shares);
+    while (sharePool.length < length) sharePool.push({ capacity: 0, requested: 0, weight: 0 });
+    shares = sharePool.slice(0, length);
+    shareListsByLength.set(length, shares);
   }
   return shares;
 }

@@ -102,10 +102,10 @@ function checkResources(
  * (KEP-2249 describes the strategies).
  */
 export function resourcesFit(args: ResourcesFitArgs = {}): Plugin {
-  const resources = new Set(args.ignoredResources ?? []);
+  const ignoredResources = new Set(args.ignoredResources ?? []);
   const ignoredGroups = new Set(args.ignoredResourceGroups ?? []);
   const isIgnored = (resource: string) =>
-    resources.has(resource) || (ignoredGroups.size > 0 && ignoredGroups.has(resource.split('/', 1)[0] ?? ''));
+    ignoredResources.has(resource) || (ignoredGroups.size > 0 && ignoredGroups.has(resource.split('/', 1)[0] ?? ''));
   const strategy = args.scoringStrategy ?? { type: 'LeastAllocated' };
   const scored = strategy.resources ?? defaultResources;
   const scoreShares = createScorer(strategy);
@@ -169,7 +169,7 @@ function freesRequestedResource({ requests }: PodInfo, before: PodInfo, after: P
 type Shares = ReturnType<typeof resourceShares>;
 
 function createScorer({ type, shape }: ScoringStrategy): (shares: Shares) => number {
-  if (type === 'RequestedToCapacityRatio') return ratioScorer(shape ?? []);
+  if (type === 'RequestedToCapacityRatio') return createRatioScorer(shape ?? []);
   const prefersLeastAllocated = type === 'LeastAllocated';
   return (shares) => {
     let sum = 0;
@@ -201,7 +201,7 @@ export function shapeFunction(shape: Shape): (utilization: number) => number {
   };
 }
 
-function ratioScorer(shape: Shape): (shares: Shares) => number {
+function createRatioScorer(shape: Shape): (shares: Shares) => number {
   const scoreAt = shapeFunction(shape);
   return (shares) => {
     let sum = 0;

@@ -117,7 +117,7 @@ export function hasAllTopologyKeys(labels: Labels, constraints: readonly SpreadC
  * nodeAffinityPolicy and nodeTaintsPolicy.
  */
 export function includesNode(constraint: SpreadConstraint, info: PodInfo, { node }: NodeInfo): boolean {
-  if (constraint.honorAffinity && info.requiredNodes !== undefined && !info.requiredNodes(node)) return false;
+  if (constraint.honorAffinity && info.matchesNode !== undefined && !info.matchesNode(node)) return false;
   return (
     !constraint.honorTaints ||
     untoleratedTaint(info.pod.spec?.tolerations ?? [], node.spec?.taints) === undefined
@@ -136,13 +136,13 @@ export function countMatchingPods(node: NodeInfo, namespace: string, selector: S
 
 /**
  * Returns a query that counts the pods selected by the constraint in each topology domain. Only nodes that
- * have every topology key in `required` are counted. Pods of one template produce the same query key, so they
+ * have every topology key in `requiredConstraints` are counted. Pods of one template produce the same query key, so they
  * share cached counts.
  */
 export function spreadQuery(
   constraint: SpreadConstraint,
   info: PodInfo,
-  required: readonly SpreadConstraint[],
+  requiredConstraints: readonly SpreadConstraint[],
 ): DomainQuery {
   const { spec } = info.pod;
   const affinity = [
@@ -154,15 +154,15 @@ export function spreadQuery(
     info.namespace,
     constraint.selector.text,
     constraint.topologyKey,
-    required.map(({ topologyKey }) => topologyKey).join(','),
-    constraint.honorAffinity && info.requiredNodes !== undefined ? JSON.stringify(affinity) : '',
+    requiredConstraints.map(({ topologyKey }) => topologyKey).join(','),
+    constraint.honorAffinity && info.matchesNode !== undefined ? JSON.stringify(affinity) : '',
     constraint.honorTaints ? JSON.stringify(spec?.tolerations ?? []) : '',
   ].join('|');
   const { selector } = constraint;
   return {
     key,
     topologyKey: constraint.topologyKey,
-    includesNode: (node) => hasAllTopologyKeys(node.labels, required) && includesNode(constraint, info, node),
+    includesNode: (node) => hasAllTopologyKeys(node.labels, requiredConstraints) && includesNode(constraint, info, node),
     countPods: (node) => countMatchingPods(node, info.namespace, selector),
   };
 }

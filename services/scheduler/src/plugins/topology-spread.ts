@@ -70,12 +70,12 @@ export function topologySpread(args: TopologySpreadArgs, { listers }: Pick<Handl
       { on: ['TargetPod/UpdateLabel', 'TargetPod/UpdateToleration'] },
       {
         on: ['Node/Add', 'Node/Delete', 'Node/UpdateLabel', 'Node/UpdateTaint'],
-        shouldRequeue: ({ pod, requiredNodes }, event) => {
+        shouldRequeue: ({ pod, matchesNode }, event) => {
           if (!('node' in event)) return false;
           const constraints = constraintsOf(pod, 'DoNotSchedule');
           if (
             event.kind === 'Node/UpdateLabel' &&
-            requiredNodes === undefined &&
+            matchesNode === undefined &&
             !changesDomain(event, constraints)
           )
             return false;
@@ -162,12 +162,12 @@ function spreadScorer(
   options: { readonly nodes: readonly NodeInfo[]; readonly snapshot: Snapshot; readonly requiresAllKeys: boolean },
 ): NodeScorer {
   const { nodes, snapshot, requiresAllKeys } = options;
-  const required = requiresAllKeys ? constraints : [];
+  const requiredConstraints = requiresAllKeys ? constraints : [];
   const eligibleNodes = requiresAllKeys ? nodes.filter(({ labels }) => hasAllTopologyKeys(labels, constraints)) : nodes;
   const soft = constraints.map((constraint) => {
     const isHostnameKey = constraint.topologyKey === hostnameLabel;
     const size = isHostnameKey ? eligibleNodes.length : countDomains(eligibleNodes, constraint.topologyKey);
-    const counts = snapshot.countByDomain(spreadQuery(constraint, info, required));
+    const counts = snapshot.countByDomain(spreadQuery(constraint, info, requiredConstraints));
     return { constraint, counts, weight: Math.log(size + 2) };
   });
   const isIgnored = (node: NodeInfo) =>

@@ -35,7 +35,7 @@ const volumeGone = unresolvable(
 );
 const unboundImmediateClaims = unresolvable(name, 'pod has unbound immediate PersistentVolumeClaims');
 /** How often preBind checks whether the pod's PVCs are bound. */
-const pollMs = 250;
+const pollIntervalMs = 250;
 
 export interface VolumeBindingArgs {
   readonly bindTimeoutSeconds?: number;
@@ -48,9 +48,9 @@ const defaultShape: Shape = [
 ];
 
 /** How a pod's unbound PVCs get volumes on a given node: by binding to an existing PV, or by provisioning. */
-interface Plan {
+interface BindingPlan {
   readonly staticBindings: readonly { readonly claim: PersistentVolumeClaim; readonly volume: PersistentVolume }[];
-  readonly provision: readonly PersistentVolumeClaim[];
+  readonly claimsToProvision: readonly PersistentVolumeClaim[];
 }
 
 /**
@@ -114,7 +114,7 @@ class VolumeBinder {
   readonly #handle: Handle;
   readonly #timeoutMs: number;
   /** The plans of reserved pods whose claims are not bound yet, by the pod's uid. */
-  readonly #plans = new Map<string, Plan>();
+  readonly #plans = new Map<string, BindingPlan>();
   /**
    * Reservations: the claim for which each volume is reserved, and the node that was chosen for each claim.
    */
@@ -126,9 +126,9 @@ class VolumeBinder {
     this.#timeoutMs = timeoutMs;
   }
 
-  plan(claims: readonly PersistentVolumeClaim[], node: Node): Plan | Status {
+  plan(claims: readonly PersistentVolumeClaim[], node: Node): BindingPlan | Status {
     const conflict = this.#checkBoundClaims(claims.filter(isBound), node);
-    const plan = this.#planUnbound(
+    const plan = this.#planUnboundClaims(
       claims.filter((claim) => !isBound(claim)),
       node,
     );
@@ -147,20 +147,20 @@ class VolumeBinder {
   utilizations(claims: readonly PersistentVolumeClaim[], node: Node): number[] {
     const plan = this.plan(claims, node);
     if ('code' in plan) return [];
-    const usageByClass = new Map<string, { readonly requestedBytes: number; readonly room: number }>();
+    const usageByClass = new Map<string, { readonly requestedBytes: number; readonly capacityBytes: number }>();
     const uses =
-      plan.staticBindings.length > 0 ? plan.staticBindings : plan.provision.map((claim) => ({ claim, volume: undefined }));
+      plan.staticBindings.length > 0 ? plan.staticBindings : plan.claimsToProvision.map((claim) => ({ claim, volume: undefined }));
     for (const { claim, volume } of uses) {
-      const { requestedBytes = 0, room = 0 } = usageByClass.get(storageClassOf(claim)) ?? {};
+      const { requestedBytes = 0, capacityBytes = 0 } = usageByClass.get(storageClassOf(claim)) ?? {};
       usageByClass.set(storageClassOf(claim), {
         requestedBytes: requestedBytes + quantityValue(claim.spec?.resources?.requests?.storage),
-        room: volume
-          ? room + quantityValue(volume.spec?.capacity?.storage)
+        capacityBytes: volume
+          ? capacityBytes + quantityValue(volume.spec?.capacity?.storage)
           : quantityValue(findStorageCapacity(claim, node, this.#handle.listers)?.capacity),
       });
     }
-    return [...usageByClass.values()].map(({ requestedBytes, room }) =>
-      requestedBytes < room ? Math.trunc((100 * requestedBytes) / room) : 100,
+    return [...usageByClass.values()].map(({ requestedBytes, capacityBytes }) =>
+      requestedBytes < capacityBytes ? Math.trunc((100 * requestedBytes) / capacityBytes) : 100,
     );
   }
 
@@ -173,17 +173,17 @@ class VolumeBinder {
     return undefined;
   }
 
-  #planUnbound(claims: readonly PersistentVolumeClaim[], node: Node): Plan | Status {
+  #planUnboundClaims(claims: readonly PersistentVolumeClaim[], node: Node): BindingPlan | Status {
     const { listers } = this.#handle;
     const staticBindings: { claim: PersistentVolumeClaim; volume: PersistentVolume }[] = [];
-    const provision: PersistentVolumeClaim[] = [];
+    const claimsToProvision: PersistentVolumeClaim[] = [];
     const unassigned: PersistentVolumeClaim[] = [];
     for (const claim of claims) {
       const selectedNode =
         this.#nodeByClaim.get(claimKey(claim)) ?? claim.metadata.annotations?.[selectedNodeAnnotation];
       if (selectedNode === undefined) unassigned.push(claim);
       else if (selectedNode !== node.metadata.name) return noVolume;
-      else provision.push(claim);
+      else claimsToProvision.push(claim);
     }
     // Start with the smallest claims, so that they get the smallest volumes.
     const sizeOf = (claim: PersistentVolumeClaim) => quantityValue(claim.spec?.resources?.requests?.storage);
@@ -196,14 +196,14 @@ class VolumeBinder {
         );
       };
       const volume = findVolume(claim, node, listers, isReserved);
-      if (volume === undefined) provision.push(claim);
+      if (volume === undefined) claimsToProvision.push(claim);
       else staticBindings.push({ claim, volume });
     }
-    for (const claim of provision) {
+    for (const claim of claimsToProvision) {
       if (!canProvision(listers.storageClasses.get(storageClassOf(claim)), node)) return noVolume;
       if (!hasCapacity(claim, node, listers)) return notEnoughStorage;
     }
-    return { staticBindings, provision };
+    return { staticBindings, claimsToProvision };
   }
 
   reserve(info: PodInfo, node: Node): Status | undefined {
@@ -211,9 +211,9 @@ class VolumeBinder {
     if (typeof claims === 'string') return unresolvable(name, claims);
     const plan = this.plan(claims, node);
     if ('code' in plan) return plan;
-    if (plan.staticBindings.length + plan.provision.length > 0) this.#plans.set(info.uid, plan);
+    if (plan.staticBindings.length + plan.claimsToProvision.length > 0) this.#plans.set(info.uid, plan);
     for (const { claim, volume } of plan.staticBindings) this.#claimByVolume.set(volume.metadata.name, claimKey(claim));
-    for (const claim of plan.provision) this.#nodeByClaim.set(claimKey(claim), node.metadata.name);
+    for (const claim of plan.claimsToProvision) this.#nodeByClaim.set(claimKey(claim), node.metadata.name);
     return undefined;
   }
 
@@ -222,7 +222,7 @@ class VolumeBinder {
     if (plan === undefined) return;
     this.#plans.delete(info.uid);
     for (const { volume } of plan.staticBindings) this.#claimByVolume.delete(volume.metadata.name);
-    for (const claim of plan.provision) this.#nodeByClaim.delete(claimKey(claim));
+    for (const claim of plan.claimsToProvision) this.#nodeByClaim.delete(claimKey(claim));
   }
 
   async bind(info: PodInfo, nodeName: string): Promise<Status | undefined> {
@@ -231,7 +231,7 @@ class VolumeBinder {
     const { actions } = this.#handle;
     try {
       for (const { claim, volume } of plan.staticBindings) await actions.bindVolume(volume, claim);
-      for (const claim of plan.provision) {
+      for (const claim of plan.claimsToProvision) {
         if (claim.metadata.annotations?.[selectedNodeAnnotation] !== nodeName)
           await actions.selectNode(claim, nodeName);
       }
@@ -281,7 +281,7 @@ class VolumeBinder {
           return errorStatus(name, `binding volumes: provisioning failed for PVC "${claim.metadata.name}"`);
       }
       if (now() >= deadlineMs) return errorStatus(name, 'binding volumes: context deadline exceeded');
-      await sleep(pollMs);
+      await sleep(pollIntervalMs);
     }
   }
 }

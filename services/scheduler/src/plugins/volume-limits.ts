@@ -32,7 +32,7 @@ export function volumeLimits({ listers }: Pick<Handle, 'listers'>): Plugin {
     preFilter: ({ claimKeys }) => {
       const podVolumes = claimKeys.length === 0 ? [] : volumesOf(claimKeys);
       if (podVolumes.length === 0) return undefined;
-      const required = podVolumes
+      const requiredDrivers = podVolumes
         .filter(({ driver }) => listers.csiDrivers.get(driver)?.spec.preventPodSchedulingIfMissing)
         .map(({ driver }) => ({
           driver,
@@ -43,7 +43,7 @@ export function volumeLimits({ listers }: Pick<Handle, 'listers'>): Plugin {
           filter: (node) => {
             const drivers = listers.csiNodes.get(node.name)?.spec.drivers ?? [];
             const limitByDriver = new Map(drivers.map((driver) => [driver.name, driver.allocatable?.count]));
-            const missingDriver = required.find(({ driver }) => !limitByDriver.has(driver));
+            const missingDriver = requiredDrivers.find(({ driver }) => !limitByDriver.has(driver));
             if (missingDriver !== undefined) return missingDriver.status;
             if (podVolumes.every(({ driver }) => limitByDriver.get(driver) === undefined)) return undefined;
             const used = [...(node.podCountByClaim ?? [])].filter(([, pods]) => pods > 0).map(([key]) => key);

@@ -72,7 +72,7 @@ export function changesDomain(
 }
 
 /** Returns a pair: the resources in the pod's spec, and the resources in its status. */
-const requestsOf = ({ spec, status }: Pod) => [
+const resourcesOf = ({ spec, status }: Pod) => [
   [spec, ...(spec?.containers ?? []), ...(spec?.initContainers ?? [])].map((part) => part?.resources),
   [status, ...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])].map((part) => [
     part?.allocatedResources,
@@ -83,7 +83,7 @@ const requestsOf = ({ spec, status }: Pod) => [
 export function assignedPodEvents(before: Pod, after: Pod): ClusterEvent[] {
   const kinds: PodEventKind[] = [];
   if (!same(before.metadata.labels, after.metadata.labels)) kinds.push('AssignedPod/UpdateLabel');
-  if (!same(requestsOf(before), requestsOf(after))) kinds.push('AssignedPod/ScaleDown');
+  if (!same(resourcesOf(before), resourcesOf(after))) kinds.push('AssignedPod/ScaleDown');
   return kinds.map((kind) => ({ kind, pod: { before, after } }));
 }
 
@@ -91,7 +91,7 @@ export function targetPodEvents(before: Pod, after: Pod): ClusterEvent[] {
   const kinds: PodEventKind[] = [];
   if (!same(before.metadata.labels, after.metadata.labels)) kinds.push('TargetPod/UpdateLabel');
   if (!same(before.spec?.tolerations, after.spec?.tolerations)) kinds.push('TargetPod/UpdateToleration');
-  if (!same(requestsOf(before)[0], requestsOf(after)[0])) kinds.push('TargetPod/ScaleDown');
+  if (!same(resourcesOf(before)[0], resourcesOf(after)[0])) kinds.push('TargetPod/ScaleDown');
   if (!same(before.status?.resourceClaimStatuses, after.status?.resourceClaimStatuses))
     kinds.push('TargetPod/UpdateClaims');
   if ((before.spec?.schedulingGates ?? []).length > 0 && (after.spec?.schedulingGates ?? []).length === 0)

@@ -35,7 +35,7 @@ interface WaitingPod extends QueuedPod {
   /** Monotonic time of the last attempt, from which the backoff counts. */
   readonly triedMs: number;
   /** The plugins that rejected the pod. */
-  readonly plugins: ReadonlySet<string>;
+  readonly rejectingPlugins: ReadonlySet<string>;
   /** Whether a preEnqueue plugin rejected the pod. */
   readonly isGated?: boolean;
 }
@@ -48,7 +48,7 @@ export interface QueueSizes {
 }
 
 interface InFlightPod {
-  readonly queued: QueuedPod;
+  readonly queuedPod: QueuedPod;
   /**
    * The sequence number of the first cluster event after the attempt started. -1 forces a retry if the
    * attempt fails.
@@ -117,7 +117,7 @@ export class SchedulingQueue {
 
   add(info: PodInfo): void {
     const addedAtMs = this.#nowMs;
-    this.#enqueue({ info, addedAtMs, triedMs: addedAtMs, attempts: 0, plugins: new Set() });
+    this.#enqueue({ info, addedAtMs, triedMs: addedAtMs, attempts: 0, rejectingPlugins: new Set() });
   }
 
   /** Updates a waiting pod. `events` are the changes that may matter to the plugins that rejected it. */
@@ -175,7 +175,7 @@ export class SchedulingQueue {
   /** Requeues an unschedulable pod after its full backoff, without waiting for a cluster event. */
   retry(key: string): void {
     const waitingPod = this.#unschedulable.get(key);
-    if (waitingPod !== undefined) this.#requeue({ ...waitingPod, plugins: new Set() });
+    if (waitingPod !== undefined) this.#requeue({ ...waitingPod, rejectingPlugins: new Set() });
   }
 
   /** Returns the next pod, or undefined if there is none at the moment. */
@@ -187,9 +187,9 @@ export class SchedulingQueue {
     }
     const nextPod = this.#closed ? undefined : this.#activeQueue.take();
     if (nextPod === undefined) return undefined;
-    const queued = { info: nextPod.info, addedAtMs: nextPod.addedAtMs, attempts: nextPod.attempts + 1 };
-    this.#inFlightPods.set(nextPod.info.key, { queued, firstEventIndex: this.#firstEventIndex + this.#bufferedEvents.length });
-    return queued;
+    const queuedPod = { info: nextPod.info, addedAtMs: nextPod.addedAtMs, attempts: nextPod.attempts + 1 };
+    this.#inFlightPods.set(nextPod.info.key, { queuedPod, firstEventIndex: this.#firstEventIndex + this.#bufferedEvents.length });
+    return queuedPod;
   }
 
   /** Waits for the next pod. Returns undefined once the queue is closed. */
@@ -206,25 +206,25 @@ export class SchedulingQueue {
 
   /** Ends the attempt for a pod that is bound or deleted. A newer pod with the same name stays in flight. */
   done({ key, uid }: PodInfo): void {
-    if (this.#inFlightPods.get(key)?.queued.info.uid === uid) this.#inFlightPods.delete(key);
+    if (this.#inFlightPods.get(key)?.queuedPod.info.uid === uid) this.#inFlightPods.delete(key);
     if (this.#inFlightPods.size === 0) this.#dropEvents(this.#bufferedEvents.length);
   }
 
   /**
-   * Returns a pod to the queue after a failed attempt. The pod waits for an event that matters to `plugins`,
-   * the plugins that rejected the pod. Events that arrived during the attempt count too. If `plugins` is
+   * Returns a pod to the queue after a failed attempt. The pod waits for an event that matters to `rejectingPlugins`,
+   * the plugins that rejected the pod. Events that arrived during the attempt count too. If `rejectingPlugins` is
    * empty, an error occurred, and the pod is tried again after its backoff.
    */
-  unschedulable(queued: QueuedPod, info: PodInfo, plugins: ReadonlySet<string>): void {
+  unschedulable(queued: QueuedPod, info: PodInfo, rejectingPlugins: ReadonlySet<string>): void {
     const inFlight = this.#inFlightPods.get(info.key);
     // The pod was removed during the attempt. A newer pod with the same name may be in flight.
-    if (inFlight === undefined || inFlight.queued.info.uid !== info.uid) return;
-    const waitingPod: WaitingPod = { ...queued, info, triedMs: this.#nowMs, plugins };
+    if (inFlight === undefined || inFlight.queuedPod.info.uid !== info.uid) return;
+    const waitingPod: WaitingPod = { ...queued, info, triedMs: this.#nowMs, rejectingPlugins };
     const hasMissedEvents = inFlight.firstEventIndex < this.#firstEventIndex;
     const eventsDuringAttempt = this.#bufferedEvents.slice(Math.max(0, inFlight.firstEventIndex - this.#firstEventIndex));
     this.done(info);
     this.#addUnschedulable(waitingPod);
-    if (plugins.size === 0 || hasMissedEvents || eventsDuringAttempt.some((event) => this.#shouldRequeue(waitingPod, event)))
+    if (rejectingPlugins.size === 0 || hasMissedEvents || eventsDuringAttempt.some((event) => this.#shouldRequeue(waitingPod, event)))
       this.#requeue(waitingPod);
   }
 
@@ -245,10 +245,10 @@ export class SchedulingQueue {
     return triedMs + Math.min(backoffMaxMs, backoffInitialMs * 2 ** (attempts - 1));
   }
 
-  #shouldRequeue({ info, plugins }: WaitingPod, event: ClusterEvent): boolean {
+  #shouldRequeue({ info, rejectingPlugins }: WaitingPod, event: ClusterEvent): boolean {
     const hints = this.#options.profileOf(info)?.hints;
     if (hints === undefined) return false;
-    for (const plugin of plugins) {
+    for (const plugin of rejectingPlugins) {
       if (hints.handlesKind(plugin, event.kind) && hints.shouldRequeue(plugin, info, event)) return true;
     }
     return false;
@@ -264,7 +264,7 @@ export class SchedulingQueue {
   #startBackoff(waitingPod: WaitingPod): void {
     this.#backoffQueue.put(waitingPod.info.key, waitingPod);
     if (this.#backoffQueue.peek() === waitingPod) this.#setBackoffTimer();
-    if (waitingPod.plugins.size === 0) return;
+    if (waitingPod.rejectingPlugins.size === 0) return;
     this.#earlyRetryQueue.put(waitingPod.info.key, waitingPod);
     this.#wake?.();
   }
@@ -279,7 +279,7 @@ export class SchedulingQueue {
     for (const plugin of this.#options.profileOf(info)?.preEnqueue ?? []) {
       const status = plugin.preEnqueue?.(info);
       if (status === undefined) continue;
-      this.#addUnschedulable({ ...waitingPod, plugins: new Set([plugin.name]), isGated: true });
+      this.#addUnschedulable({ ...waitingPod, rejectingPlugins: new Set([plugin.name]), isGated: true });
       this.#options.onGated(info, status);
       return;
     }
@@ -290,7 +290,7 @@ export class SchedulingQueue {
   #addUnschedulable(waitingPod: WaitingPod): void {
     const { key } = waitingPod.info;
     this.#unschedulable.set(key, waitingPod);
-    for (const plugin of waitingPod.plugins) {
+    for (const plugin of waitingPod.rejectingPlugins) {
       const keys = this.#podKeysByPlugin.get(plugin) ?? new Set();
       this.#podKeysByPlugin.set(plugin, keys.add(key));
     }
@@ -300,7 +300,7 @@ export class SchedulingQueue {
     const waitingPod = this.#unschedulable.get(key);
     if (waitingPod === undefined) return;
     this.#unschedulable.delete(key);
-    for (const plugin of waitingPod.plugins) {
+    for (const plugin of waitingPod.rejectingPlugins) {
       const keys = this.#podKeysByPlugin.get(plugin);
       keys?.delete(key);
       if (keys?.size === 0) this.#podKeysByPlugin.delete(plugin);

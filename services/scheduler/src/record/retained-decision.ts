@@ -55,8 +55,8 @@ function truncateRejection({ nodes, more, ...rest }: RejectionGroup): RejectionG
 export function parseDecisionAnnotation(pod: string, text: string | undefined): DecisionRecord | undefined {
   if (text === undefined) return undefined;
   try {
-    const recorded: AnnotatedDecision = JSON.parse(text);
-    const { timeMs, tookMs, attempt, nodes, looked, feasible } = recorded;
+    const storedDecision: AnnotatedDecision = JSON.parse(text);
+    const { timeMs, tookMs, attempt, nodes, looked, feasible } = storedDecision;
     const numericFields = { timeMs, tookMs, attempt, nodes, looked, feasible };
     if (!Object.values(numericFields).every((value) => Number.isFinite(value) && value < timeMsMax))
       return undefined;
@@ -66,18 +66,18 @@ export function parseDecisionAnnotation(pod: string, text: string | undefined): 
       outcome: 'scheduled',
       message: '',
       nominatedNode: undefined,
-      profile: String(recorded.profile),
-      node: String(recorded.node),
-      refused: recorded.refused.map((group) => ({
+      profile: String(storedDecision.profile),
+      node: String(storedDecision.node),
+      refused: storedDecision.refused.map((group) => ({
         plugin: String(group.plugin),
         reasons: group.reasons.map(String),
         nodes: group.nodes.map(String),
         more: Number(group.more),
       })),
-      scores: recorded.scores.map(([node, total, ...points]) => ({
+      scores: storedDecision.scores.map(([node, total, ...points]) => ({
         node: String(node),
         total: Number(total),
-        plugins: recorded.plugins.map(([name, weight], index) => ({
+        plugins: storedDecision.plugins.map(([name, weight], index) => ({
           name: String(name),
           weight: Number(weight),
           score: Number(points[index]),

@@ -50,7 +50,7 @@ const nodeScriptImage = (scripts: Readonly<Record<string, Program>>): ImageDefin
 });
 const shellImage: ImageDefinition = { cmd: ['sh'], optionsTo: ['sh'] };
 const nodeImage: ImageDefinition = { entrypoint: ['node'], programs: { node: createNodeProgram({}) } };
-const pause: ImageDefinition = { entrypoint: ['pause'], programs: { pause: (task) => waitForSigterm(task) } };
+const pauseImage: ImageDefinition = { entrypoint: ['pause'], programs: { pause: (task) => waitForSigterm(task) } };
 const serverImage = (name: string, program: Program): ImageDefinition => ({
   cmd: [name],
   optionsTo: [name],
@@ -158,8 +158,8 @@ const imageDefinitions: ReadonlyMap<string, ImageDefinition> = new Map(
     'curlimages/curl': { ...curlImage, user: '100' },
     'hashicorp/http-echo': { entrypoint: ['http-echo'], programs: { 'http-echo': httpEcho }, user: '65532' },
     'polinux/stress': { ...shellImage, programs: { stress } },
-    pause,
-    'registry.k8s.io/pause': { ...pause, user: '65535' },
+    pause: pauseImage,
+    'registry.k8s.io/pause': { ...pauseImage, user: '65535' },
   }),
 );
 

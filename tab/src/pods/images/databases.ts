@@ -5,7 +5,7 @@ import type { Program, Task } from '../system/contract.js';
 import { ProgramError, textLengthMax } from '../system/errors.js';
 import { Options } from '../system/options.js';
 import { linesOf } from '../system/pipe.js';
-import { pathOf, printLines, sleep } from '../system/task.js';
+import { resolvePath, printLines, sleep } from '../system/task.js';
 import { Tty } from '../system/tty.js';
 import { matchesWildcards } from '../system/wildcards.js';
 import { listen, waitForSigterm } from './serve.js';
@@ -15,7 +15,7 @@ const postgresPort = 5432;
 const postgresStartMs = 2_000;
 const connectTimeoutMs = 3_000;
 
-function redisReply(
+function runRedisCommand(
   values: Map<string, string>,
   [name = '', key = '', value = '']: readonly string[],
 ): string {
@@ -50,7 +50,7 @@ function redisReply(
 export const redisServer: Program = (task, args) => {
   const port = args.includes('--port') ? Number(args[args.indexOf('--port') + 1]) : redisPort;
   const values = new Map<string, string>();
-  const configText = `maxmemory 0\nmaxmemory-policy noeviction\n${task.system.files.read(pathOf(task, args[0] ?? '')) ?? ''}`;
+  const configText = `maxmemory 0\nmaxmemory-policy noeviction\n${task.system.files.read(resolvePath(task, args[0] ?? '')) ?? ''}`;
   const setting = (name = '') =>
     configText
       .split('\n')
@@ -58,7 +58,7 @@ export const redisServer: Program = (task, args) => {
       ?.replace(' ', '\n') ?? '';
   listen(task, port, {
     redis: (command) =>
-      /^config get /i.test(command.join(' ')) ? setting(command[2]) : redisReply(values, command),
+      /^config get /i.test(command.join(' ')) ? setting(command[2]) : runRedisCommand(values, command),
   });
   printLines(task, [
     `Redis (simulated, without persistence) on port ${port}`,
@@ -70,9 +70,9 @@ export const redisServer: Program = (task, args) => {
 async function connect(
   task: Task,
   options: Options,
-  portDefault: number,
+  defaultPort: number,
 ): Promise<{ readonly address: string; readonly server: Server | undefined }> {
-  const target = { host: options.text('h') ?? '127.0.0.1', port: options.number('p', portDefault) };
+  const target = { host: options.text('h') ?? '127.0.0.1', port: options.number('p', defaultPort) };
   const server = await task.system.client
     .connect(target, { timeoutMs: connectTimeoutMs, signal: task.signal })
     .catch(returnConnectError);

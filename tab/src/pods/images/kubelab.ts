@@ -4,8 +4,8 @@ import { ConnectError, type HttpRequest, type HttpResponse } from '../network/co
 import { fetchUrl, parseUrl } from '../programs/http-clients.js';
 import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
-import { requireContainer, pathOf, sleep } from '../system/task.js';
-import { listen, mebibyte, requestedFile, waitForSigterm, withoutQuery } from './serve.js';
+import { requireContainer, resolvePath, sleep } from '../system/task.js';
+import { listen, mebibyte, readRequestedFile, waitForSigterm, withoutQuery } from './serve.js';
 
 /** The servers still respond for this time after SIGTERM. */
 const drainMs = 1_000;
@@ -62,7 +62,7 @@ export const echoGet: Program = async (task, [url]) => {
 export const webServer: Program = (task, [root = task.env.get('WEB_ROOT') ?? '.']) => {
   listen(task, portOf(task), {
     http: (request) => {
-      const body = requestedFile(task, root, request);
+      const body = readRequestedFile(task, root, request);
       const type = contentTypes.get(withoutQuery(request).replace(/\/$/, '.html').split('.').at(-1) ?? '');
       return body === undefined
         ? textResponse(404, 'not found')
@@ -98,7 +98,7 @@ function startProblem(task: Task): string | undefined {
     .find((name) => name !== '' && !env.get(name));
   if (unset !== undefined) return `the variable ${unset} is not set`;
   const requiredPath = env.get('REQUIRED_FILE');
-  if (requiredPath && !system.files.exists(pathOf(task, requiredPath))) return `the file ${requiredPath} does not exist`;
+  if (requiredPath && !system.files.exists(resolvePath(task, requiredPath))) return `the file ${requiredPath} does not exist`;
   const url = env.get('UPSTREAM');
   return url && !(url.startsWith('http://') && parseUrl(url)) ? 'UPSTREAM is no http:// URL' : undefined;
 }
@@ -107,10 +107,10 @@ async function handleAppRequest(task: Task, request: HttpRequest): Promise<HttpR
   const path = withoutQuery(request);
   if (path === '/healthz') return textResponse(200, 'ok');
   if (path !== '/' && path !== '/ready') return textResponse(404, 'not found');
-  const page = textResponse(200, path === '/' ? (task.env.get('MESSAGE') ?? 'hello') : 'ok');
+  const successResponse = textResponse(200, path === '/' ? (task.env.get('MESSAGE') ?? 'hello') : 'ok');
   const url = task.env.get('UPSTREAM');
-  const response = url ? await fetchUrl(task, { url, timeoutMs: upstreamTimeoutMs, userAgent: 'node' }) : page;
-  if (!(response instanceof ConnectError) && response.status === 200) return page;
+  const response = url ? await fetchUrl(task, { url, timeoutMs: upstreamTimeoutMs, userAgent: 'node' }) : successResponse;
+  if (!(response instanceof ConnectError) && response.status === 200) return successResponse;
   const failure =
     response instanceof ConnectError
       ? nodeErrorText(response, 'no answer within 1 s')

@@ -12,13 +12,13 @@ export interface Directive {
 }
 
 export const mainConfigPath = '/etc/nginx/nginx.conf';
-const root = '/usr/share/nginx/html';
+const documentRoot = '/usr/share/nginx/html';
 /** The maximum number of included files. This limit also stops include cycles. */
 const filesMax = 64;
 const depthMax = 16;
 
 export const nginxFiles = (port: number) => ({
-  [`${root}/index.html`]:
+  [`${documentRoot}/index.html`]:
     '<!DOCTYPE html>\n<title>Welcome to nginx!</title>\n<h1>Welcome to nginx!</h1>\n<p>A simulated pod has served this page.</p>\n',
   '/etc/nginx/mime.types': 'types {\n    text/html html;\n}\n',
   [mainConfigPath]: `# The simulated nginx reads include, listen, server_name, location, root, alias, index, try_files,
@@ -40,7 +40,7 @@ http {
     server_name  localhost;
 
     location / {
-        root   ${root};
+        root   ${documentRoot};
         index  index.html;
     }
 }

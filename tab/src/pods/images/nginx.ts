@@ -7,7 +7,7 @@ import { Options } from '../system/options.js';
 import { compileRe2 } from '../system/regex.js';
 import { requireContainer, printLines, readFile } from '../system/task.js';
 import { type Directive, mainConfigPath, directivesNamed, readConfig } from './nginx-config.js';
-import { listen, requestedFile, waitForSigterm, withoutQuery } from './serve.js';
+import { listen, readRequestedFile, waitForSigterm, withoutQuery } from './serve.js';
 import { errorPage, logRequest } from './web-servers.js';
 
 const upstreamTimeoutMs = 5_000;
@@ -109,11 +109,11 @@ async function respond(
     ...entry,
     args: entry.args.map(expandVariables),
   }));
-  const page = await buildResponse(task, scope, request, uri.slice(location?.args.at(-1)?.length));
+  const response = await buildResponse(task, scope, request, uri.slice(location?.args.at(-1)?.length));
   const extraHeaders = Object.fromEntries(directivesNamed(scope, 'add_header').map(({ args }) => args));
-  const headers = { 'Content-Type': 'text/html', ...page.headers, Server: name, ...extraHeaders };
+  const headers = { 'Content-Type': 'text/html', ...response.headers, Server: name, ...extraHeaders };
   return logRequest({ ...task, stdout: createAccessLogWriter(task, directivesNamed(scope, 'access_log')[0]?.args[0]) }, request, {
-    ...page,
+    ...response,
     headers,
   });
 }
@@ -161,7 +161,7 @@ async function buildResponse(
   const [[alias], [root = '/usr/share/nginx/html']] = [setting('alias'), setting('root')];
   const body = [alias ? `/${pathSuffix}` : withoutQuery(request), ...setting('try_files')]
     .flatMap((path) => [...setting('index').map((index) => `${path}/${index}`), path])
-    .map((path) => requestedFile(task, alias ?? root, { ...request, path }))
+    .map((path) => readRequestedFile(task, alias ?? root, { ...request, path }))
     .find((file) => file !== undefined);
   return body === undefined ? errorPage(withoutQuery(request) === '/' ? 403 : 404) : { status: 200, body };
 }

@@ -17,10 +17,10 @@ type RenderPage = (task: Task, request: HttpRequest) => string;
 const hostnameOf = ({ env }: Task) => env.get('HOSTNAME') ?? '';
 
 const createHttpServer =
-  (port: number, page: RenderPage): Program =>
+  (port: number, renderPage: RenderPage): Program =>
   (task) => {
     listen(task, port, {
-      http: (request) => logRequest(task, request, { status: 200, body: page(task, request) }),
+      http: (request) => logRequest(task, request, { status: 200, body: renderPage(task, request) }),
     });
     task.stdout(`${hostnameOf(task)} listens on port ${port}\n`);
     return waitForSigterm(task);
@@ -32,8 +32,8 @@ export const bootcampServer = createHttpServer(
 );
 
 export const helloApp: Program = (task, args) => {
-  const page = () => `Hello, world!\nVersion: ${task.env.get('APP_VERSION')}.0\nHostname: ${hostnameOf(task)}\n`;
-  return createHttpServer(Number(task.env.get('PORT') ?? 8080), page)(task, args);
+  const renderPage = () => `Hello, world!\nVersion: ${task.env.get('APP_VERSION')}.0\nHostname: ${hostnameOf(task)}\n`;
+  return createHttpServer(Number(task.env.get('PORT') ?? 8080), renderPage)(task, args);
 };
 
 export const nodeHello = createHttpServer(8080, () => 'Hello Kubernetes!');

@@ -4,7 +4,7 @@ import type { HttpRequest, Server } from '../network/contract.js';
 import type { Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { diskPath } from '../system/files.js';
-import { requireContainer, onAbort, pathOf } from '../system/task.js';
+import { requireContainer, onAbort, resolvePath } from '../system/task.js';
 
 export const mebibyte = 2 ** 20;
 
@@ -36,7 +36,7 @@ export function waitForSigterm(task: Task, drainMs = 0): Promise<number> {
 export const withoutQuery = ({ path }: HttpRequest): string => path.split('?')[0] ?? '';
 
 /** Returns the file that a request names below `root`, or undefined. */
-export function requestedFile(task: Task, root: string, request: HttpRequest): string | undefined {
+export function readRequestedFile(task: Task, root: string, request: HttpRequest): string | undefined {
   const path = withoutQuery(request).replace(/\/$/, '/index.html');
-  return task.system.files.read(pathOf(task, `${root}/${diskPath(path)}`));
+  return task.system.files.read(resolvePath(task, `${root}/${diskPath(path)}`));
 }

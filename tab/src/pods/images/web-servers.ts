@@ -8,7 +8,7 @@ import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Options } from '../system/options.js';
 import { waitForever } from '../system/task.js';
-import { listen, requestedFile, waitForSigterm, withoutQuery } from './serve.js';
+import { listen, readRequestedFile, waitForSigterm, withoutQuery } from './serve.js';
 
 export const apacheRoot = '/usr/local/apache2/htdocs';
 
@@ -24,9 +24,9 @@ export function logRequest(
   response: HttpResponse,
 ): HttpResponse {
   const time = formatTime('%d/%b/%Y:%T +0000', task.system.world.clock.nowMs());
-  const result = `${response.status} ${Buffer.byteLength(response.body)}`;
+  const statusAndSize = `${response.status} ${Buffer.byteLength(response.body)}`;
   task.stdout(
-    `${client} - - [${time}] "${method} ${path} HTTP/1.1" ${result} "-" "${headers['user-agent'] ?? '-'}"\n`,
+    `${client} - - [${time}] "${method} ${path} HTTP/1.1" ${statusAndSize} "-" "${headers['user-agent'] ?? '-'}"\n`,
   );
   return response;
 }
@@ -37,10 +37,10 @@ function serveFolder(
 ): void {
   listen(task, port, {
     http: (request) => {
-      const content = requestedFile(task, root, request);
+      const content = readRequestedFile(task, root, request);
       const missingStatus = withoutQuery(request) === '/' ? 403 : 404;
-      const page = content === undefined ? errorPage(missingStatus) : { status: 200, body: content };
-      return logRequest(task, request, { ...page, headers: { Server: name, 'Content-Type': 'text/html' } });
+      const response = content === undefined ? errorPage(missingStatus) : { status: 200, body: content };
+      return logRequest(task, request, { ...response, headers: { Server: name, 'Content-Type': 'text/html' } });
     },
   });
   task.stderr(`${name} (simulated) serves ${root} on port ${port}\n`);

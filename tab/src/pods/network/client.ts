@@ -15,7 +15,7 @@ import type { PodNetwork } from './network.js';
 
 const dnsPort = 53;
 const rcodeMask = 0xf;
-const rcodes = { noError: 0, noName: 3 };
+const definitiveRcodes = { noError: 0, noName: 3 };
 const validName = /^(?=.{1,253}$)([\w-]{1,63}\.)*[\w-]{1,63}$/;
 
 export interface ClientOptions extends Source {
@@ -88,7 +88,7 @@ export class NetworkClient {
       if (reply === undefined) return { outcome: 'timeout' };
       const { flags = 0, answers = [] } = decode(reply);
       if (answers.length > 0) return { outcome: 'found', answers };
-      if (!Object.values(rcodes).includes(flags & rcodeMask)) outcome = 'SERVFAIL';
+      if (!Object.values(definitiveRcodes).includes(flags & rcodeMask)) outcome = 'SERVFAIL';
     }
     return { outcome };
   }
@@ -99,10 +99,10 @@ export class NetworkClient {
     const timeoutMs = this.#resolverOption('timeout', 5) * 1000;
     for (const host of servers) {
       const target = { host, port: dnsPort, protocol: 'UDP' } as const;
-      const pending = network
+      const pendingReply = network
         .connect(world, this.#options, target)
         .then(async (server) => (await server.dns?.(query)) ?? neverRespond());
-      const reply = await this.#withTimeout({ timeoutMs }, target, pending).catch(returnConnectError);
+      const reply = await this.#withTimeout({ timeoutMs }, target, pendingReply).catch(returnConnectError);
       if (!(reply instanceof ConnectError)) return reply;
     }
     return undefined;

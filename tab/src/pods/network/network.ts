@@ -54,11 +54,11 @@ export class PodNetwork {
   };
 
   /** Rejects with ConnectError. Never resolves if a policy or a fault drops the connection. */
-  async connect(world: World, source: Source, requested: Target): Promise<Server> {
+  async connect(world: World, source: Source, requestedTarget: Target): Promise<Server> {
     await world.timers.sleep(connectLatencyMs);
-    const target = requested.host.startsWith('127.')
-      ? { ...requested, host: this.#localhostOf(source) }
-      : requested;
+    const target = requestedTarget.host.startsWith('127.')
+      ? { ...requestedTarget, host: this.#localhostOf(source) }
+      : requestedTarget;
     if (this.#dropFilters.some((shouldDrop) => shouldDrop(source.ip, target))) return neverRespond();
     const nodeIp = this.#nodeIps.get(target.host);
     const proxy = this.#availableDataPlanes(nodeIp ?? source.nodeIp).find((plane) => plane.serves(target));
@@ -73,7 +73,7 @@ export class PodNetwork {
     if (server !== undefined) return server;
     const hostExists =
       nodeIp !== undefined || [...this.#dataPlanes.values()].some((plane) => plane.hasHost(target.host));
-    throw new ConnectError(hostExists ? 'refused' : 'unreachable', requested);
+    throw new ConnectError(hostExists ? 'refused' : 'unreachable', requestedTarget);
   }
 
   /**

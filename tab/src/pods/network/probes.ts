@@ -3,7 +3,7 @@ import type { NetworkClient } from './client.js';
 import { returnConnectError, ConnectError } from './contract.js';
 
 /** Sends a kubelet's probes into the simulated network. No simulated server speaks TLS or gRPC. */
-export function probeClientOver(client: NetworkClient): ProbeClient {
+export function createProbeClient(client: NetworkClient): ProbeClient {
   return {
     http: async ({ isSecure, host, port, path, headers: probeHeaders }, timeoutMs) => {
       const headers = Object.fromEntries(
@@ -12,9 +12,9 @@ export function probeClientOver(client: NetworkClient): ProbeClient {
       const response = await client
         .request({ host, port }, { method: 'GET', path, headers }, { timeoutMs })
         .catch(returnConnectError);
-      const prefix = `Get "${isSecure ? 'https' : 'http'}://${host}:${port}${path}": `;
-      if (response instanceof ConnectError) return probeFailure(response, prefix);
-      if (isSecure) return { ok: false, output: `${prefix}http: server gave HTTP response to HTTPS client` };
+      const errorPrefix = `Get "${isSecure ? 'https' : 'http'}://${host}:${port}${path}": `;
+      if (response instanceof ConnectError) return toProbeFailure(response, errorPrefix);
+      if (isSecure) return { ok: false, output: `${errorPrefix}http: server gave HTTP response to HTTPS client` };
       const ok = response.status < 400;
       return {
         ok,
@@ -24,7 +24,7 @@ export function probeClientOver(client: NetworkClient): ProbeClient {
     },
     tcp: async (target, timeoutMs) => {
       const server = await client.connect(target, { timeoutMs }).catch(returnConnectError);
-      return server instanceof ConnectError ? probeFailure(server, '') : { ok: true, output: '' };
+      return server instanceof ConnectError ? toProbeFailure(server, '') : { ok: true, output: '' };
     },
     grpc: async ({ host, port }) => ({
       ok: false,
@@ -33,7 +33,7 @@ export function probeClientOver(client: NetworkClient): ProbeClient {
   };
 }
 
-function probeFailure({ failure, target: { host, port } }: ConnectError, prefix: string) {
+function toProbeFailure({ failure, target: { host, port } }: ConnectError, errorPrefix: string) {
   const text = {
     refused: `dial tcp ${host}:${port}: connect: connection refused`,
     unreachable: `dial tcp ${host}:${port}: connect: no route to host`,
@@ -42,5 +42,5 @@ function probeFailure({ failure, target: { host, port } }: ConnectError, prefix:
     noName: `dial tcp: lookup ${host}: no such host`,
     noDns: `dial tcp: lookup ${host}: no such host`,
   }[failure];
-  return { ok: false, output: `${prefix}${text}`, refused: failure === 'refused' };
+  return { ok: false, output: `${errorPrefix}${text}`, refused: failure === 'refused' };
 }

@@ -29,7 +29,7 @@ interface Listener {
  * The real kube-proxy code supplies the rules, policies and faults.
  */
 export class SimulatedDataPlane implements ServicePlane {
-  readonly reportsShared = true;
+  readonly reportsSharedProblems = true;
   readonly #options: DataPlaneOptions;
   readonly #counter: ConnectionCounter;
   readonly #nodeIp: string;
@@ -52,7 +52,7 @@ export class SimulatedDataPlane implements ServicePlane {
       const key = keyOf({ ...rule, host: rule.host === wildcardAddress ? this.#nodeIp : rule.host });
       return [key, { rule, balancer: this.#listeners.get(key)?.balancer ?? new Balancer() }];
     };
-    this.#options.spans.rules(() => {
+    this.#options.spans.traceRuleUpdate(() => {
       this.#listeners = new Map(rules.map(toListenerEntry));
       return undefined;
     });
@@ -91,11 +91,11 @@ export class SimulatedDataPlane implements ServicePlane {
     const openedAtMs = this.#options.telemetry.tracer.nowMs();
     const counter = rule.isHostPort ? undefined : this.#counter;
     this.#connectionCount += 1;
-    const port = clientPorts.first + (this.#connectionCount % clientPorts.count);
+    const clientPort = clientPorts.first + (this.#connectionCount % clientPorts.count);
     const trace = this.#options.hops.start(rule.service, openedAtMs, () => ({
       protocol: target.protocol ?? 'TCP',
       isHostPort: rule.isHostPort,
-      source: `${client}:${port}`,
+      source: `${client}:${clientPort}`,
       destination: `${target.host}:${target.port}`,
     }));
     for (;;) {
@@ -125,7 +125,7 @@ export class SimulatedDataPlane implements ServicePlane {
         balancer.markConnected(rule, client, backend, nowMs);
         spans.traceConnection(rule.service)?.(backend.name);
         if (trace === undefined) return server;
-        trace.recordDial(`${this.#nodeIp}:${port}`);
+        trace.recordDial(`${this.#nodeIp}:${clientPort}`);
         return tracedServer(server, trace, world.timers);
       }
       balancer.markFailed(backend, nowMs);
@@ -166,7 +166,7 @@ async function awaitLinkDelay(
   onPartition?: () => void,
 ): Promise<void> {
   if (link === undefined) return;
-  if (target.protocol !== 'UDP' && (link.resets('toBackend') || link.resets('toClient')))
+  if (target.protocol !== 'UDP' && (link.shouldReset('toBackend') || link.shouldReset('toClient')))
     throw new ConnectError('reset', target);
   const startedMs = link.monotonicMs();
   const queueDelays = (['toBackend', 'toClient'] as const).map((way) => ({

@@ -33,7 +33,7 @@ export function createContainerSystem(
   const aliases = hostAliases.flatMap(({ ip, hostnames }) => hostnames.map((name) => [name, ip] as const));
   const hosts = new Map([['localhost', '127.0.0.1'], [hostnameOf(sandbox), sandbox.ip], ...aliases]);
   const { searches = [], servers = [], options = [] } = dns ?? {};
-  const resolvConf = [
+  const resolvConfLines = [
     ['search', ...searches],
     ...servers.map((server) => ['nameserver', server]),
     ['options', ...options],
@@ -44,11 +44,11 @@ export function createContainerSystem(
     ...image.files,
     '/etc/hostname': `${hostnameOf(sandbox)}\n`,
     '/etc/hosts': [...hosts].map(([name, ip]) => `${ip}\t${name}\n`).join(''),
-    '/etc/resolv.conf': resolvConf.map((words) => (words.length > 1 ? `${words.join(' ')}\n` : '')).join(''),
+    '/etc/resolv.conf': resolvConfLines.map((words) => (words.length > 1 ? `${words.join(' ')}\n` : '')).join(''),
   };
-  const root = new Map(Object.entries(initialFiles).map(([path, text]) => [diskPath(path), text]));
+  const rootFiles = new Map(Object.entries(initialFiles).map(([path, text]) => [diskPath(path), text]));
   for (const folder of ['bin', 'dev', 'home', 'mnt', 'opt', 'root', 'tmp', 'usr', 'var/log'])
-    root.set(`${folder}/`, '');
+    rootFiles.set(`${folder}/`, '');
   const {
     runAsUser = Number(image.user ?? 0),
     runAsGroup = 0,
@@ -57,7 +57,7 @@ export function createContainerSystem(
   return {
     world,
     container,
-    files: new Files(root, {
+    files: new Files(rootFiles, {
       isReadOnly: config.linux?.securityContext.readonlyRootfs,
       node: { disk, mounts: config.mounts },
     }),

@@ -60,14 +60,14 @@ export class MachineFaults implements FaultableNode {
       hasOwnNetwork: !hostNetwork,
       isRunning: this.#runningContainers([uid]).length > 0,
     }));
-    return { ranges: this.#ranges, sharesNetwork: false, pods };
+    return { ranges: this.#addressRanges, sharesNetwork: false, pods };
   }
 
   async crash(podUids: readonly string[]): Promise<void> {
     for (const container of this.#runningContainers(podUids)) container.exit(killedExitCode);
   }
 
-  get #ranges(): string[] {
+  get #addressRanges(): string[] {
     return [this.#machine.podCidr, `${this.#machine.ip}/32`];
   }
 
@@ -92,7 +92,7 @@ export class MachineFaults implements FaultableNode {
         return isSourceInside !== isTargetInside && (isSourceInside ? isPeer(target.host, target.port) : isPeer(source));
       };
       return (
-        pods?.some((uid) => crossesBoundary([this.#machine.sandboxes.get(uid)?.ip ?? ''])) ?? crossesBoundary(this.#ranges)
+        pods?.some((uid) => crossesBoundary([this.#machine.sandboxes.get(uid)?.ip ?? ''])) ?? crossesBoundary(this.#addressRanges)
       );
     });
     if (matchingFault !== undefined) matchingFault.hits += 1;

@@ -20,7 +20,7 @@ import {
   terminatedCode,
 } from '../system/task.js';
 import { Tty } from '../system/tty.js';
-import { recordData, reverseName } from './network-tools.js';
+import { recordData, reverseLookupName } from './network-tools.js';
 import { echo, printf } from './printf.js';
 
 const sequenceMax = 10_000;
@@ -143,7 +143,7 @@ const hostname: Program = async (task, args) => {
   const { client } = task.system;
   const hostname = task.env.get('HOSTNAME') ?? '';
   if (!options.has('f')) return printLines(task, [options.has('i') ? client.ip : hostname]);
-  const lookup = await client.lookup(reverseName(client.ip), 'PTR');
+  const lookup = await client.lookup(reverseLookupName(client.ip), 'PTR');
   const names = lookup.outcome === 'found' ? lookup.answers.map(recordData) : [];
   return printLines(task, [names.find((name) => name.startsWith(`${hostname}.`))?.slice(0, -1) ?? hostname]);
 };

@@ -4,7 +4,7 @@ import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Options } from '../system/options.js';
 import { linesOf } from '../system/pipe.js';
-import { readInputs, pathOf, printLines, readFile } from '../system/task.js';
+import { readInputs, resolvePath, printLines, readFile } from '../system/task.js';
 import { matchesWildcards } from '../system/wildcards.js';
 
 const cat: Program = async (task, args) => {
@@ -27,7 +27,7 @@ function treeOf(task: Task, name: string): string[] {
 }
 
 function requirePath(task: Task, name: string): string {
-  if (task.system.files.exists(pathOf(task, name))) return pathOf(task, name);
+  if (task.system.files.exists(resolvePath(task, name))) return resolvePath(task, name);
   throw new ProgramError(`${name}: No such file or directory`);
 }
 
@@ -41,7 +41,7 @@ const ls: Program = (task, args) => {
   };
   const names = (options.positionals.length === 0 ? ['.'] : options.positionals).flatMap((name) =>
     options.has('R')
-      ? treeOf(task, name).filter((subpath) => subpath === name || files.list(pathOf(task, subpath)))
+      ? treeOf(task, name).filter((subpath) => subpath === name || files.list(resolvePath(task, subpath)))
       : name,
   );
   for (const [at, name] of names.entries()) {
@@ -64,7 +64,7 @@ const find: Program = (task, args) => {
     'name= type= maxdepth=',
   );
   const depthOf = (name: string) => name.split('/').filter(Boolean).length;
-  const typeOf = (name: string) => (task.system.files.read(pathOf(task, name)) === undefined ? 'd' : 'f');
+  const typeOf = (name: string) => (task.system.files.read(resolvePath(task, name)) === undefined ? 'd' : 'f');
   const matchingPaths = (options.positionals.length === 0 ? ['.'] : options.positionals)
     .flatMap((top) =>
       treeOf(task, top).filter(
@@ -87,7 +87,7 @@ const ignoreModeChange: Program = (task, args) => {
 
 const du: Program = (task, args) => {
   const options = new Options(args, 's h k');
-  const readText = (name: string) => task.system.files.read(pathOf(task, name));
+  const readText = (name: string) => task.system.files.read(resolvePath(task, name));
   const sizeOf = (top: string) => treeOf(task, top).reduce((sum, name) => sum + (readText(name)?.length ?? 0), 0);
   const names = (options.positionals.length === 0 ? ['.'] : options.positionals).flatMap((top) =>
     treeOf(task, top)
@@ -110,7 +110,7 @@ const rm: Program = (task, args) => {
   const options = new Options(args, 'r|R f');
   const { files } = task.system;
   for (const name of options.positionals) {
-    const path = pathOf(task, name);
+    const path = resolvePath(task, name);
     if (!files.exists(path) && !options.has('f'))
       throw new ProgramError(`can't remove '${name}': No such file or directory`);
     if (files.list(path) !== undefined && !options.has('r'))
@@ -128,18 +128,18 @@ function copyOrMove(
   const { files } = task.system;
   const options = new Options(args, 'f r|R|a p L');
   const sources = options.positionals;
-  const target = pathOf(task, sources.pop() ?? '');
+  const target = resolvePath(task, sources.pop() ?? '');
   if (sources.length === 0) throw new ProgramError('specify a source and a destination');
   for (const source of sources) {
-    const path = files.list(target) === undefined ? target : pathOf(task, `${target}/${baseName(source)}`);
-    const top = pathOf(task, source);
+    const path = files.list(target) === undefined ? target : resolvePath(task, `${target}/${baseName(source)}`);
+    const top = resolvePath(task, source);
     if (path.startsWith(`${top.replace(/\/$/, '')}/`))
       throw new ProgramError(`cannot copy '${source}' into itself`);
     const isRecursive = removesSource || options.has('r');
     for (const subpath of files.walk(top))
       if (isRecursive && files.list(top + subpath)) files.makeFolder(path + subpath);
       else files.write(path + subpath, readFile(task, source + subpath));
-    if (removesSource && path !== pathOf(task, source)) files.remove(pathOf(task, source));
+    if (removesSource && path !== resolvePath(task, source)) files.remove(resolvePath(task, source));
   }
   return 0;
 }
@@ -147,19 +147,19 @@ function copyOrMove(
 const touch: Program = (task, args) => {
   const { files } = task.system;
   for (const name of new Options(args, '').positionals)
-    if (!files.exists(pathOf(task, name))) files.write(pathOf(task, name), '');
+    if (!files.exists(resolvePath(task, name))) files.write(resolvePath(task, name), '');
   return 0;
 };
 
 const mkdir: Program = (task, args) => {
-  for (const name of new Options(args, 'p').positionals) task.system.files.makeFolder(pathOf(task, name));
+  for (const name of new Options(args, 'p').positionals) task.system.files.makeFolder(resolvePath(task, name));
   return 0;
 };
 
 const tee: Program = async (task, args) => {
   const options = new Options(args, 'a');
   const { files } = task.system;
-  const paths = options.positionals.map((name) => pathOf(task, name));
+  const paths = options.positionals.map((name) => resolvePath(task, name));
   if (!options.has('a')) for (const path of paths) files.write(path, '');
   for await (const text of task.stdin) {
     task.stdout(text);
@@ -188,5 +188,5 @@ export const filePrograms: Readonly<Record<string, Program>> = {
   touch,
   mkdir,
   tee,
-  pwd: (task) => printLines(task, [pathOf(task, '.')]),
+  pwd: (task) => printLines(task, [resolvePath(task, '.')]),
 };

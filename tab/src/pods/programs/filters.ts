@@ -24,14 +24,14 @@ const characterClasses = new Map(
 );
 
 function expandCharacterSet(set = ''): string[] {
-  const range = (_all: string, first: string, last: string) =>
+  const expandRange = (_all: string, first: string, last: string) =>
     Array.from({ length: last.charCodeAt(0) - first.charCodeAt(0) + 1 }, (_, at) =>
       String.fromCharCode(first.charCodeAt(0) + at),
     ).join('');
   return [
     ...unescaped(set)
       .replace(/\[:(\w+):\]/g, (className, name: string) => characterClasses.get(name) ?? className)
-      .replace(/([\t-~])-([\t-~])/g, range),
+      .replace(/([\t-~])-([\t-~])/g, expandRange),
   ];
 }
 

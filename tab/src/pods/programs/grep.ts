@@ -3,14 +3,14 @@ import { ProgramError } from '../system/errors.js';
 import { Options } from '../system/options.js';
 import { linesOf } from '../system/pipe.js';
 import { compilePosix, compileRe2, escapeRegex, translateRegex } from '../system/regex.js';
-import { readInputs, pathOf, printLines } from '../system/task.js';
+import { readInputs, resolvePath, printLines } from '../system/task.js';
 
 const contextLinesMax = 1_000;
 /** In this notation, `|` separates aliases, and `=` marks an option that takes a value. */
 const optionSpec =
   'i|ignore-case v|invert-match c|count q|quiet n o w x l h H r|R E P F line-buffered e= m= A|after-context= B|before-context= C|context=';
 
-function patternOf(options: Options) {
+function compilePattern(options: Options) {
   const patterns = options.has('e') ? options.all('e') : options.positionals.splice(0, 1);
   if (patterns.length === 0) throw new ProgramError('specify a pattern', 2);
   const sources = patterns.map((text) => {
@@ -58,8 +58,8 @@ function listInputFiles(task: Task, options: Options): string[] {
   const { files } = task.system;
   if (!options.has('r')) return options.positionals.length > 0 ? options.positionals : ['-'];
   return (options.positionals.length > 0 ? options.positionals : ['.'])
-    .flatMap((name) => files.walk(pathOf(task, name)).map((subpath) => name.replace(/\/$/, '') + subpath))
-    .filter((name) => files.list(pathOf(task, name)) === undefined);
+    .flatMap((name) => files.walk(resolvePath(task, name)).map((subpath) => name.replace(/\/$/, '') + subpath))
+    .filter((name) => files.list(resolvePath(task, name)) === undefined);
 }
 
 /** The `grep` command of the simulated shell. */
@@ -68,7 +68,7 @@ export const grep: Program = async (task, args) => {
     args.filter((word) => !/^--colou?r/.test(word)),
     optionSpec,
   );
-  const pattern = patternOf(options);
+  const pattern = compilePattern(options);
   const fileNames = listInputFiles(task, options);
   const stopsAtFirstMatch = options.has('q') || options.has('l');
   const matchesMax = stopsAtFirstMatch ? 1 : options.number('m', Number.POSITIVE_INFINITY);

@@ -5,12 +5,12 @@ import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Options } from '../system/options.js';
 import { readAllText } from '../system/pipe.js';
-import { readInputs, pathOf } from '../system/task.js';
+import { readInputs, resolvePath } from '../system/task.js';
 
 /** Much shorter than in the real curl and wget, which wait for minutes. */
 const timeoutSecondsDefault = 10;
 const redirectsMax = 20;
-const reasons = new Map([
+const reasonPhrases = new Map([
   [200, 'OK'],
   [201, 'Created'],
   [301, 'Moved Permanently'],
@@ -24,7 +24,7 @@ const reasons = new Map([
   [504, 'Gateway Timeout'],
 ]);
 
-export const statusText = (status: number): string => `${status} ${reasons.get(status) ?? ''}`.trim();
+export const statusText = (status: number): string => `${status} ${reasonPhrases.get(status) ?? ''}`.trim();
 
 interface FetchOptions {
   readonly url: string | undefined;
@@ -93,7 +93,7 @@ function formatResponseHead({ status, headers = {}, body }: HttpResponse): strin
 
 function save(task: Task, name: string, text: string): void {
   if (name === '-') task.stdout(text);
-  else task.system.files.write(pathOf(task, name), text);
+  else task.system.files.write(resolvePath(task, name), text);
 }
 
 function describeCurlFailure(

@@ -8,7 +8,7 @@ import { jq, yq } from './jq.js';
 import { systemInfoPrograms } from './machine-facts.js';
 import { networkTools } from './network-tools.js';
 import { openssl } from './openssl/openssl.js';
-import { runners } from './runners.js';
+import { commandRunners } from './runners.js';
 import { sed } from './sed/sed.js';
 import { textPrograms } from './text.js';
 
@@ -20,7 +20,7 @@ export const commonPrograms: Readonly<Record<string, Program>> = {
   ...httpClients,
   ...networkTools,
   ...filterPrograms,
-  ...runners,
+  ...commandRunners,
   ...systemInfoPrograms,
   awk,
   sed,

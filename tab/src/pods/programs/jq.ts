@@ -7,7 +7,7 @@ import type { Task } from '../system/contract.js';
 import { checkLength, ProgramError } from '../system/errors.js';
 import { Options } from '../system/options.js';
 import { readAllText } from '../system/pipe.js';
-import { readInputs, pathOf } from '../system/task.js';
+import { readInputs, resolvePath } from '../system/task.js';
 import { jqBinary } from './jq-binary.adapter.js';
 
 declare const WebAssembly: {
@@ -17,7 +17,7 @@ declare const WebAssembly: {
 };
 
 const resultsMax = 100_000;
-const passedSwitches = ['c', 's', 'n', 'e', 'S', 'R'];
+const forwardedFlags = ['c', 's', 'n', 'e', 'S', 'R'];
 const jqOptions =
   'r|raw-output j|join-output c|compact-output s|slurp n|null-input e|exit-status S|sort-keys R|raw-input M|C';
 /** The cached WebAssembly module. Each invocation creates a new instance, so no state is shared. */
@@ -60,7 +60,7 @@ export async function jq(task: Task, args: readonly string[]): Promise<number> {
     else otherArgs.push(...remainingArgs.splice(0, 1));
   const options = new Options(otherArgs, jqOptions);
   const [filter = '.', ...fileNames] = options.positionals;
-  flags.push(...passedSwitches.filter((name) => options.has(name)).map((name) => `-${name}`));
+  flags.push(...forwardedFlags.filter((name) => options.has(name)).map((name) => `-${name}`));
   const input = options.has('n') && !filter.includes('input') ? '' : await readAllText(readInputs(task, fileNames));
   const { lines, exitCode } = await runJq(task, filter, { input, flags });
   // Raw output (-r) is implemented here, because the library would trim whitespace from unquoted strings.
@@ -79,7 +79,7 @@ export async function yq(task: Task, args: readonly string[]): Promise<number> {
   const { files } = task.system;
   const [firstWord = '.'] = options.positionals;
   const [filter = '.', ...fileNames] =
-    files.read(pathOf(task, firstWord)) === undefined ? options.positionals : ['.', ...options.positionals];
+    files.read(resolvePath(task, firstWord)) === undefined ? options.positionals : ['.', ...options.positionals];
   if (options.has('i') && fileNames.length !== 1) throw new ProgramError('-i takes exactly one file');
   const documents = (await readAllText(readInputs(task, fileNames)))
     .split(/^---\s*$/m)
@@ -93,7 +93,7 @@ export async function yq(task: Task, args: readonly string[]): Promise<number> {
       : `${at > 0 && line.startsWith('{') ? '---\n' : ''}${yamlOutput(parseExact(line))}`;
   const text = (isJson ? lines : lines.map(jsonToYaml)).map((piece) => `${piece}\n`).join('');
   if (!options.has('i')) task.stdout(text);
-  else if (exitCode === 0) files.write(pathOf(task, fileNames[0] ?? ''), text);
+  else if (exitCode === 0) files.write(resolvePath(task, fileNames[0] ?? ''), text);
   return exitCode;
 }
 

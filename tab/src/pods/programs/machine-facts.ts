@@ -4,7 +4,7 @@ import type { Program, Task } from '../system/contract.js';
 import { nodeSize } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Options } from '../system/options.js';
-import { requireContainer, pathOf, printLines, findProgram } from '../system/task.js';
+import { requireContainer, resolvePath, printLines, findProgram } from '../system/task.js';
 import { formatTable } from './filters.js';
 
 const userOf = ({ system }: Task) => system.user ?? { uid: 0, gid: 0, groups: [] };
@@ -77,7 +77,7 @@ const df: Program = (task, args) => {
   const { mounts } = task.system.files;
   const matchingMounts = new Options(args, 'h k').positionals.flatMap(
     (name) =>
-      mounts.find(({ path }) => `${pathOf(task, name)}/`.startsWith(`${path}/`)) ?? mounts.slice(0, 1),
+      mounts.find(({ path }) => `${resolvePath(task, name)}/`.startsWith(`${path}/`)) ?? mounts.slice(0, 1),
   );
   const rows = (matchingMounts.length > 0 ? matchingMounts : mounts).map(({ path, used, free }) => [
     'simulated',

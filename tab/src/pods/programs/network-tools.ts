@@ -11,7 +11,7 @@ import { printLines, sleep } from '../system/task.js';
 const pingableAddress = /^(10\.244|192\.168|127)\./;
 const recordTypes = ['A', 'AAAA', 'SRV', 'CNAME', 'PTR'] as const;
 
-export const reverseName = (ip: string): string => `${ip.split('.').reverse().join('.')}.in-addr.arpa.`;
+export const reverseLookupName = (ip: string): string => `${ip.split('.').reverse().join('.')}.in-addr.arpa.`;
 
 export function recordData(answer: Answer): string {
   if (answer.type === 'A' || answer.type === 'AAAA') return answer.data;
@@ -48,7 +48,7 @@ const nslookup: Program = async (task, args) => {
     throw new ProgramError(`usage: nslookup [-type=${recordTypes.join('|')}] NAME [SERVER]`);
   const servers = serverArgs.length > 0 ? serverArgs : client.nameservers;
   const lookup = await (isIP(name) === 4
-    ? client.lookup(reverseName(name), 'PTR', servers)
+    ? client.lookup(reverseLookupName(name), 'PTR', servers)
     : client.lookup(name, type, servers));
   task.signal.throwIfAborted();
   if (lookup.outcome === 'timeout') {
@@ -74,7 +74,7 @@ const dig: Program = async (task, args) => {
   const serverArg = args.find((word) => word.startsWith('@'));
   const servers = serverArg ? [serverArg.slice(1)] : client.nameservers;
   const lookup = await (options.has('x')
-    ? client.lookup(reverseName(name), 'PTR', servers)
+    ? client.lookup(reverseLookupName(name), 'PTR', servers)
     : client.lookup(
         args.includes('+search') ? name : name.replace(/\.?$/, '.'),
         options.positionals.map(typeOf).find(Boolean) ?? 'A',
@@ -118,7 +118,7 @@ const ping: Program = async (task, args) => {
   // As in BusyBox, a count of 0 means no limit.
   const count = options.number('c', 0) || Number.POSITIVE_INFINITY;
   task.stdout(`PING ${options.positionals[0]} (${host}): 56 data bytes\n`);
-  let received = 0;
+  let receivedCount = 0;
   for (let sent = 0; sent < count; sent += 1) {
     if (sent > 0) await sleep(task, 1_000);
     const sentMs = world.clock.monotonicMs();
@@ -126,15 +126,15 @@ const ping: Program = async (task, args) => {
     const result = await client.connect({ host, port: 0 }, connectOptions).catch(returnConnectError);
     if (!pingableAddress.test(host) || (result instanceof ConnectError && result.failure !== 'refused'))
       continue;
-    received += 1;
+    receivedCount += 1;
     task.stdout(
       `64 bytes from ${host}: seq=${sent} time=${(world.clock.monotonicMs() - sentMs).toFixed(3)} ms\n`,
     );
   }
   task.stdout(
-    `\n${count} packets transmitted, ${received} packets received, ${Math.round(100 - (100 * received) / count)}% packet loss\n`,
+    `\n${count} packets transmitted, ${receivedCount} packets received, ${Math.round(100 - (100 * receivedCount) / count)}% packet loss\n`,
   );
-  return received > 0 ? 0 : 1;
+  return receivedCount > 0 ? 0 : 1;
 };
 
 /** Simulated connections are not byte streams, so nc only tests the port, even without `-z`. */

@@ -84,7 +84,7 @@ const which: Program = (task, names) => {
   return knownNames.length === names.length ? 0 : 1;
 };
 
-export const runners: Readonly<Record<string, Program>> = {
+export const commandRunners: Readonly<Record<string, Program>> = {
   watch,
   clear,
   xargs,

@@ -4,7 +4,7 @@ import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Options, parseNumber } from '../system/options.js';
 import { linesOf, readAllText } from '../system/pipe.js';
-import { readInputs, pathOf, printLines, sleep } from '../system/task.js';
+import { readInputs, resolvePath, printLines, sleep } from '../system/task.js';
 import { grep } from './grep.js';
 
 const followPollMs = 1_000;
@@ -37,7 +37,7 @@ const head: Program = async (task, args) => {
 const tail: Program = async (task, args) => {
   const options = new Options(withCount(args), 'n= f F');
   const [name] = options.positionals;
-  const readContent = () => task.system.files.read(pathOf(task, name ?? ''));
+  const readContent = () => task.system.files.read(resolvePath(task, name ?? ''));
   const lines = options.has('F') && readContent() === undefined ? [] : await readAllLines(task, options.positionals);
   const count = options.number('n', 10);
   printLines(

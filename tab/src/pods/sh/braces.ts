@@ -20,13 +20,13 @@ export function expandBraces(word: Word): Word[] {
         ?.map(unquotedText) ?? part,
   );
   if (parts.length > bracedWordLengthMax) throw new UnsupportedError('brace expansion in such a long word');
-  const pending: Word[] = [parts];
+  const pendingWords: Word[] = [parts];
   const expandedWords: Word[] = [];
-  for (let nextWord = pending.pop(); nextWord !== undefined; nextWord = pending.pop()) {
+  for (let nextWord = pendingWords.pop(); nextWord !== undefined; nextWord = pendingWords.pop()) {
     const variants = expandFirstGroup(nextWord);
     if (variants === undefined) expandedWords.push(joinExpandedWord(nextWord));
-    else pending.push(...variants.reverse());
-    checkArgumentCount(expandedWords.length + pending.length);
+    else pendingWords.push(...variants.reverse());
+    checkArgumentCount(expandedWords.length + pendingWords.length);
   }
   return expandedWords;
 }

@@ -2,7 +2,7 @@
 import type { Task } from '../system/contract.js';
 import { ProgramError, UnsupportedError } from '../system/errors.js';
 import { compilePosix, escapeRegex, translateRegex } from '../system/regex.js';
-import { pathOf } from '../system/task.js';
+import { resolvePath } from '../system/task.js';
 import { matchesWildcards } from '../system/wildcards.js';
 import { type Expansions, expandArithmetic, expandPattern, expandPieces, expandText } from './expand.js';
 import type { Condition } from './syntax.js';
@@ -59,7 +59,7 @@ function parseDecimal(text: string): bigint {
 function unaryHolds(task: Task, operator: string, operand: string): boolean {
   if (operator === '-z' || operator === '-n') return (operand === '') === (operator === '-z');
   const { files } = task.system;
-  const path = pathOf(task, operand);
+  const path = resolvePath(task, operand);
   const content = operand === '' || operand.endsWith('/') ? undefined : files.read(path);
   const isFolder = operand !== '' && files.list(path) !== undefined;
   switch (operator) {

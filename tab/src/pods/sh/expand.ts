@@ -43,7 +43,7 @@ export async function expandPattern(word: Word, shell: Expansions): Promise<stri
 
 export async function expandArithmetic(word: Word, shell: Expansions): Promise<bigint> {
   return calculate(await expandText(word, shell), {
-    get: (name) => requiredValue(name, shell),
+    get: (name) => readVariableValue(name, shell),
     set: shell.set,
   });
 }
@@ -132,7 +132,7 @@ function expandArguments(part: VariablePart, shell: Expansions): Piece[] {
   return shell.args.flatMap((text): Piece[] => [boundary, { kind, text }]).slice(1);
 }
 
-function requiredValue(name: string, shell: Expansions): string {
+function readVariableValue(name: string, shell: Expansions): string {
   const value = shell.get(name);
   if (value === undefined && shell.requiresVariables) throw new ProgramError(`${name}: unbound variable`);
   return value ?? '';
@@ -141,7 +141,7 @@ function requiredValue(name: string, shell: Expansions): string {
 async function expandVariable(part: VariablePart, shell: Expansions): Promise<Piece[]> {
   const { name, modifier } = part;
   if (modifier?.kind === 'fallback') return expandFallback(part, modifier, shell);
-  const value = requiredValue(name, shell);
+  const value = readVariableValue(name, shell);
   if (modifier === undefined) return toPieces(part, value);
   if (modifier.kind === 'length') return toPieces(part, String([...value].length));
   if (shell.get(name) === undefined) return [];
@@ -149,7 +149,7 @@ async function expandVariable(part: VariablePart, shell: Expansions): Promise<Pi
     case 'trim':
       return value === '' ? [] : toPieces(part, await trim(value, modifier, shell));
     case 'replace':
-      return toPieces(part, await replace(value, modifier, shell));
+      return toPieces(part, await replacePattern(value, modifier, shell));
     case 'substring':
       return toPieces(part, await substring(value, modifier, shell));
   }
@@ -186,7 +186,7 @@ async function trim(value: string, { operator, pattern }: ModifierOf<'trim'>, sh
   return compileRe2(`(?s)^${whole}$`).replace(value, ([, rest = '']) => rest);
 }
 
-async function replace(value: string, modifier: ModifierOf<'replace'>, shell: Expansions): Promise<string> {
+async function replacePattern(value: string, modifier: ModifierOf<'replace'>, shell: Expansions): Promise<string> {
   const pattern = await expandPattern(modifier.pattern, shell);
   if (!modifier.isGlobal && /^[#%]/.test(pattern)) {
     throw new UnsupportedError('anchored replacement, ${NAME/#...} and ${NAME/%...}');

@@ -1,7 +1,7 @@
 import type { Task } from '../system/contract.js';
 import { checkLength } from '../system/errors.js';
 import { linesOf } from '../system/pipe.js';
-import { runInterruptible, pathOf, unlessKilled } from '../system/task.js';
+import { runInterruptible, resolvePath, unlessKilled } from '../system/task.js';
 import { Tty } from '../system/tty.js';
 import { Interpreter } from './interpreter.js';
 import { Jobs } from './jobs.js';
@@ -35,6 +35,6 @@ export async function readContinuationLines({ stdin, stdout, signal }: Task, lin
 }
 
 function promptOf(task: Task): string {
-  const hostAndPath = `${task.env.get('HOSTNAME') ?? ''}:${pathOf(task, '.')}`;
+  const hostAndPath = `${task.env.get('HOSTNAME') ?? ''}:${resolvePath(task, '.')}`;
   return task.system.user?.uid ? `${hostAndPath}$ ` : `root@${hostAndPath}# `;
 }

@@ -16,7 +16,7 @@ import {
   expandText,
 } from './expand.js';
 import { parseScript } from './parse.js';
-import { expandTarget, redirected } from './redirect.js';
+import { expandTarget, applyRedirect } from './redirect.js';
 import {
   assignVariable,
   setDefinition,
@@ -70,14 +70,14 @@ export class Interpreter implements RunningShell {
 
   /** Returns the exit code. Rejects with the signal's reason when the task is killed. */
   runScript(task: Task, script: string): Promise<number> {
-    return this.#runReporting(task, script).catch((error: unknown) => {
+    return this.#runAndReportErrors(task, script).catch((error: unknown) => {
       this.hasExited ||= error instanceof Jump && error.kind === 'exit';
       return exitCodeOfError(error);
     });
   }
 
   runTrap(task: Task, script: string): void {
-    void this.#runReporting(task, script)
+    void this.#runAndReportErrors(task, script)
       .catch(exitCodeIfKilled(task.signal, 0))
       .catch((error: unknown) => requireContainer(task).exit(exitCodeOfError(error)));
   }
@@ -87,7 +87,7 @@ export class Interpreter implements RunningShell {
     return canReturn ? this.#callUntilReturn(task, command) : this.#call(task, command);
   }
 
-  async #runReporting(task: Task, script: string): Promise<number> {
+  async #runAndReportErrors(task: Task, script: string): Promise<number> {
     try {
       return await this.#run(task, parseScript(script));
     } catch (error) {
@@ -153,7 +153,7 @@ export class Interpreter implements RunningShell {
         return code;
       }
       case 'pipeline':
-        return this.#pipeline(task, command.commands);
+        return this.#runPipeline(task, command.commands);
       case 'chain':
         return this.#runChain(task, command.first, command.rest);
       case 'not':
@@ -285,7 +285,7 @@ export class Interpreter implements RunningShell {
     for (const redirect of redirects) {
       const target = await expandTarget(redirect, this.#createExpansions(currentTask));
       try {
-        currentTask = redirected(currentTask, redirect.operator, target);
+        currentTask = applyRedirect(currentTask, redirect.operator, target);
       } catch (error) {
         reportFailure(currentTask, error);
         return undefined;
@@ -312,7 +312,7 @@ export class Interpreter implements RunningShell {
   }
 
   /** A command that writes after its reader has exited is killed, as by SIGPIPE. */
-  async #pipeline(task: Task, commands: readonly Command[]): Promise<number> {
+  async #runPipeline(task: Task, commands: readonly Command[]): Promise<number> {
     const stages = commands.map((command) => ({
       command,
       output: new Pipe(),

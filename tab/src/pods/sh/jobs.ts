@@ -20,7 +20,7 @@ export class Jobs {
   /** The PID of the most recent background job (`$!`). */
   lastPid: number | undefined;
   /** The latest jobs, also those that have exited, so that `wait` can report their exit codes. */
-  #recent: readonly ShellJob[] = [];
+  #recentJobs: readonly ShellJob[] = [];
   readonly #lifetime: AbortSignal | undefined;
 
   /**
@@ -55,13 +55,13 @@ export class Jobs {
       exited,
     };
     this.runningJobs = [...this.runningJobs, job];
-    this.#recent = [...this.#recent, job].slice(-jobsMax);
+    this.#recentJobs = [...this.#recentJobs, job].slice(-jobsMax);
     return job;
   }
 
   /** Waits for a job. Returns its exit code, or undefined if there is no such job. */
   async waitFor(jobSpec: string): Promise<number | undefined> {
-    return (this.find(jobSpec) ?? this.#recent.find(({ pid }) => String(pid) === jobSpec))?.exited;
+    return (this.find(jobSpec) ?? this.#recentJobs.find(({ pid }) => String(pid) === jobSpec))?.exited;
   }
 
   /** Finds a job by `%NUMBER` or its process id. `%%` is the latest. */

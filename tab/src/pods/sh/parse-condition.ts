@@ -10,13 +10,13 @@ export function parseCondition(source: Source, wordParser: WordParser): Conditio
     while (source.acceptToken(kind === '&&' ? /&&\s*/y : /\|\|\s*/y)) operands.push(parseOperand());
     return { kind, operands };
   };
-  const parseOr = (): Condition => parseChain('||', () => parseChain('&&', primary));
+  const parseOr = (): Condition => parseChain('||', () => parseChain('&&', parsePrimary));
   const operand = (): Word => {
     if (source.acceptToken(/(?=\]\](?![^\s;&|)]))/y)) throw source.unexpected();
     return wordParser.parseWord();
   };
-  const primary = (): Condition => {
-    if (source.acceptToken(/!(?=\s)/y)) return { kind: 'not', operand: source.parseNested(primary) };
+  const parsePrimary = (): Condition => {
+    if (source.acceptToken(/!(?=\s)/y)) return { kind: 'not', operand: source.parseNested(parsePrimary) };
     if (source.acceptToken(/\(/y)) {
       const inner = source.parseNested(parseOr);
       source.expect(')');
@@ -28,7 +28,7 @@ export function parseCondition(source: Source, wordParser: WordParser): Conditio
     const operator = source.token(/(=~|[=!]?=|-[a-z]{2})(?=\s)|[<>]/y);
     if (operator === undefined) return { kind: 'unary', operator: '-n', word: left };
     if (operator === '<' || operator === '>') throw new UnsupportedError(`the operator ${operator} in [[ ]]`);
-    const right = operator === '=~' ? regexWord(source, wordParser) : operand();
+    const right = operator === '=~' ? parseRegexWord(source, wordParser) : operand();
     if (source.sees(/\(/y)) throw new UnsupportedError('extended patterns such as @(a|b)');
     return { kind: 'binary', operator, left, right };
   };
@@ -39,7 +39,7 @@ export function parseCondition(source: Source, wordParser: WordParser): Conditio
 }
 
 /** After `=~`, a word may contain `|` and parentheses, and blanks between the parentheses. */
-function regexWord(source: Source, wordParser: WordParser): Word {
+function parseRegexWord(source: Source, wordParser: WordParser): Word {
   const parts: Part[] = [];
   let openGroups = 0;
   source.skipBlanks();

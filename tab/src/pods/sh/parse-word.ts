@@ -63,7 +63,7 @@ export class WordParser {
 
   /** Reads the rest of the source like a here-document, in which quotes have no meaning. */
   parseHereDocument(): Word {
-    return this.#quotedParts(/$/y, /\\[$`\\\n]/y);
+    return this.#parseQuotedParts(/$/y, /\\[$`\\\n]/y);
   }
 
   /** Reads up to and including the `))` that closes an arithmetic expression, and returns its text. */
@@ -86,7 +86,7 @@ export class WordParser {
 
   #unquotedParts(): Part[] {
     const source = this.#source;
-    source.refuse(unsupportedInWords);
+    source.rejectUnsupported(unsupportedInWords);
     if (source.accept(/\$'/y)) {
       const text = unescaped(this.#readQuotedText(/(\\.|[^'\\])*'/sy));
       if (text.includes('\0')) throw new UnsupportedError("a null character in $'...'");
@@ -102,14 +102,14 @@ export class WordParser {
   }
 
   #parseDoubleQuoted(): Part[] {
-    const parts = this.#quotedParts(/"/y, /\\[$`\\\n"]/y);
+    const parts = this.#parseQuotedParts(/"/y, /\\[$`\\\n"]/y);
     this.#source.expect('"');
     // Quotes make a field even if they are empty, except for "$@" without arguments.
     const hasArguments = parts.some((part) => part.kind === 'variable' && part.name === '@');
     return hasArguments ? parts : [quotedText(''), ...parts];
   }
 
-  #quotedParts(end: RegExp, escapes: RegExp): Part[] {
+  #parseQuotedParts(end: RegExp, escapes: RegExp): Part[] {
     const source = this.#source;
     const parts: Part[] = [];
     while (!source.isAtEnd && !source.sees(end)) {
@@ -124,7 +124,7 @@ export class WordParser {
   #parseExpansion(isQuoted: boolean): Part | undefined {
     const source = this.#source;
     if (!source.sees(/[`$]/y)) return undefined;
-    source.refuse(unsupportedExpansions);
+    source.rejectUnsupported(unsupportedExpansions);
     const openingToken = source.take(/`|\$(\(\(?|\{|[A-Za-z_]\w*|[\d?#@*$!-])/y);
     switch (openingToken) {
       case undefined:
@@ -170,12 +170,12 @@ export class WordParser {
     if (operator === undefined) return undefined;
     if (operator === ':') {
       // bash takes the ? of $? for the start of a conditional expression.
-      source.refuse([[/[^:}]*\$\?:/y, '$? as the offset in ${NAME:OFFSET:LENGTH}']]);
-      const offset = this.#quotedParts(/["':}]|\\[^\n]/y, /\\\n/y);
+      source.rejectUnsupported([[/[^:}]*\$\?:/y, '$? as the offset in ${NAME:OFFSET:LENGTH}']]);
+      const offset = this.#parseQuotedParts(/["':}]|\\[^\n]/y, /\\\n/y);
       return {
         kind: 'substring',
         offset,
-        length: source.accept(/:/y) ? this.#quotedParts(/["'}]|\\[^\n]/y, /\\\n/y) : undefined,
+        length: source.accept(/:/y) ? this.#parseQuotedParts(/["'}]|\\[^\n]/y, /\\\n/y) : undefined,
       };
     }
     if (/^[#%]/.test(operator)) return { kind: 'trim', operator, pattern: this.unquoted(/\}/y) };
@@ -186,16 +186,16 @@ export class WordParser {
       const replacement = source.accept(/\//y) ? this.unquoted(/\}/y) : [];
       return { kind: 'replace', isGlobal: operator === '//', pattern, replacement };
     }
-    return { kind: 'fallback', operator, word: isQuoted ? this.#quotedFallback() : this.unquoted(/\}/y) };
+    return { kind: 'fallback', operator, word: isQuoted ? this.#parseQuotedFallback() : this.unquoted(/\}/y) };
   }
 
   /** Reads the word of `"${NAME:-word}"`. Shells disagree about single quotes and most backslashes there. */
-  #quotedFallback(): Word {
+  #parseQuotedFallback(): Word {
     const source = this.#source;
     const parts: Part[] = [];
     let isInInnerQuotes = false;
     for (;;) {
-      parts.push(...this.#quotedParts(isInInnerQuotes ? /\$?"|\\[^$`\\"]/y : /\$?["']|\}/y, /\\[$`\\\n"}]/y));
+      parts.push(...this.#parseQuotedParts(isInInnerQuotes ? /\$?"|\\[^$`\\"]/y : /\$?["']|\}/y, /\\[$`\\\n"}]/y));
       if (source.isAtEnd || source.sees(/\}/y)) return parts;
       if (!source.accept(/"/y))
         throw new UnsupportedError(`${source.peek(/\\.|\$?./sy)} inside "\${NAME:-...}"`);

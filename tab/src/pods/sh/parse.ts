@@ -72,7 +72,7 @@ class Parser {
   parseAll(): Command {
     const command = this.#parseList();
     if (!this.#source.isAtEnd) throw this.#source.unexpected();
-    this.#readDocuments();
+    this.#readHereDocuments();
     return command;
   }
 
@@ -115,23 +115,23 @@ class Parser {
   }
 
   #parseChain(): Command {
-    const first = this.#pipeline();
+    const first = this.#parsePipeline();
     const rest: ChainLink[] = [];
     for (;;) {
       const operator = this.#source.token(/&&|\|\|/y);
       if (operator === undefined) return rest.length === 0 ? first : { kind: 'chain', first, rest };
       this.#skipNewlines();
-      rest.push({ operator, command: this.#pipeline() });
+      rest.push({ operator, command: this.#parsePipeline() });
     }
   }
 
-  #pipeline(): Command {
+  #parsePipeline(): Command {
     const source = this.#source;
-    if (source.acceptToken(keywordPattern('!'))) return { kind: 'not', command: source.parseNested(() => this.#pipeline()) };
+    if (source.acceptToken(keywordPattern('!'))) return { kind: 'not', command: source.parseNested(() => this.#parsePipeline()) };
     const first = this.#parseCommand();
     const commands = [first];
     while (source.acceptToken(/\|(?!\|)/y)) {
-      source.refuse([[/&/y, 'the pipe |&; use 2>&1 |']]);
+      source.rejectUnsupported([[/&/y, 'the pipe |&; use 2>&1 |']]);
       this.#skipNewlines();
       commands.push(this.#parseCommand());
     }
@@ -141,16 +141,16 @@ class Parser {
   #parseCommand(): Command {
     const source = this.#source;
     source.skipBlanks();
-    source.refuse(unsupportedCommands);
+    source.rejectUnsupported(unsupportedCommands);
     if (source.sees(endOfList) || source.sees(keywordPattern('in|!|\\]\\]'))) throw source.unexpected();
     const functionHeader = source.take(/function +[\w.:-]+( *\( *\))?|[\w.:-]+ *\( *\)/y);
     if (functionHeader !== undefined) return this.#parseFunction(functionHeader.replace(/^function |[ ()]/g, ''));
-    return this.#redirectedCompound() ?? this.#simple();
+    return this.#parseRedirectedCompound() ?? this.#simple();
   }
 
   #parseFunction(name: string): Command {
     this.#skipNewlines();
-    const body = this.#redirectedCompound();
+    const body = this.#parseRedirectedCompound();
     if (body === undefined) throw this.#source.unexpected('{');
     return { kind: 'function', name, body };
   }
@@ -158,24 +158,24 @@ class Parser {
   #simple(): Command {
     const source = this.#source;
     const words: Word[] = [];
-    const redirects = this.#redirects();
+    const redirects = this.#parseRedirects();
     let hasCommandName = false;
     while (!source.sees(endOfWord)) {
-      if (!hasCommandName) source.refuse(unsupportedAssignments);
+      if (!hasCommandName) source.rejectUnsupported(unsupportedAssignments);
       const word = this.#wordParser.parseWord();
       hasCommandName ||= !isAssignment(word);
       words.push(word);
-      redirects.push(...this.#redirects());
+      redirects.push(...this.#parseRedirects());
     }
-    source.refuse([[/(?<=[?*+@!])\(/y, 'extended patterns such as @(a|b)']]);
+    source.rejectUnsupported([[/(?<=[?*+@!])\(/y, 'extended patterns such as @(a|b)']]);
     if (words.length + redirects.length === 0) throw source.unexpected();
     return { kind: 'simple', words, redirects };
   }
 
-  #redirectedCompound(): Command | undefined {
+  #parseRedirectedCompound(): Command | undefined {
     const command = this.#source.parseNested(() => this.#parseCompound());
     if (command === undefined) return undefined;
-    const redirects = this.#redirects();
+    const redirects = this.#parseRedirects();
     return redirects.length === 0 ? command : { kind: 'redirected', command, redirects };
   }
 
@@ -216,7 +216,7 @@ class Parser {
       while (source.acceptToken(/\|/y)) patterns.push(this.#wordParser.parseWord());
       source.expect(')');
       branches.push({ patterns, body: this.#parseList() });
-      source.refuse([[/;;?&/y, ';& and ;;& in case']]);
+      source.rejectUnsupported([[/;;?&/y, ';& and ;;& in case']]);
       if (!source.accept(/;;/y) && !source.sees(keywordPattern('esac'))) throw source.unexpected(';;');
     }
     return { kind: 'case', word, branches };
@@ -262,7 +262,7 @@ class Parser {
   #parseLoopBody(): Command {
     this.#source.token(/;/y);
     this.#skipNewlines();
-    this.#source.refuse([[keywordPattern('\\{'), 'a loop body in braces']]);
+    this.#source.rejectUnsupported([[keywordPattern('\\{'), 'a loop body in braces']]);
     this.#expectKeyword('do');
     return this.#parseBodyUntil('done');
   }
@@ -272,12 +272,12 @@ class Parser {
     if (!this.#source.acceptToken(keywordPattern(word))) throw this.#source.unexpected(word);
   }
 
-  #redirects(): Redirect[] {
+  #parseRedirects(): Redirect[] {
     const source = this.#source;
     const redirects: Redirect[] = [];
     for (;;) {
       source.skipBlanks();
-      source.refuse(unsupportedArguments);
+      source.rejectUnsupported(unsupportedArguments);
       const operator = source.take(/0?(<<[-<]?|<(?!\())|[12]?>&|[12&]?>>?(?!\()/y)?.replace('0', '');
       if (operator === undefined) return redirects;
       const redirect = { operator, target: this.#wordParser.parseWord() };
@@ -287,7 +287,7 @@ class Parser {
   }
 
   /** Replaces the delimiter of each here-document with its text. */
-  #readDocuments(): void {
+  #readHereDocuments(): void {
     const source = this.#source;
     for (const document of this.#hereDocuments.splice(0)) {
       const delimiter = delimiterText(document.target);
@@ -305,7 +305,7 @@ class Parser {
   }
 
   #skipNewlines(): void {
-    while (this.#source.acceptToken(/\n/y)) this.#readDocuments();
+    while (this.#source.acceptToken(/\n/y)) this.#readHereDocuments();
   }
 }
 

@@ -50,7 +50,7 @@ export class Source extends Scanner {
     this.position += text.length;
   }
 
-  refuse(patterns: readonly UnsupportedSyntax[]): void {
+  rejectUnsupported(patterns: readonly UnsupportedSyntax[]): void {
     const match = patterns.find(([pattern]) => this.sees(pattern));
     if (match !== undefined) throw new UnsupportedError(match[1]);
   }

@@ -7,7 +7,7 @@ import { checkLength } from './errors.js';
 export class Pipe implements AsyncIterable<string> {
   #unread = '';
   #isClosed = false;
-  readonly #readers: (() => void)[] = [];
+  readonly #waitingReaders: (() => void)[] = [];
 
   static of(text: string): Pipe {
     const pipe = new Pipe();
@@ -19,7 +19,7 @@ export class Pipe implements AsyncIterable<string> {
   readonly write = (text: string): void => {
     if (this.#isClosed) return;
     this.#unread = checkLength(this.#unread + text);
-    for (const wake of this.#readers.splice(0)) wake();
+    for (const wake of this.#waitingReaders.splice(0)) wake();
   };
 
   end(): void {
@@ -34,7 +34,7 @@ export class Pipe implements AsyncIterable<string> {
     while (this.#unread !== '' || !this.#isClosed) {
       const piece = this.#unread.slice(0, this.#unread.indexOf('\n') + 1 || undefined);
       this.#unread = this.#unread.slice(piece.length);
-      if (piece === '') await new Promise<void>((wake) => this.#readers.push(wake));
+      if (piece === '') await new Promise<void>((wake) => this.#waitingReaders.push(wake));
       else yield piece;
     }
   }

@@ -63,7 +63,7 @@ class Translator {
   readonly #syntax: RegexSyntax;
   #source = '';
   /** The kind of the last token. `start` is the start of the expression, a group or an alternative. */
-  #previous: 'start' | 'anchor' | 'character' | 'group' | 'repetition' = 'start';
+  #previousToken: 'start' | 'anchor' | 'character' | 'group' | 'repetition' = 'start';
   #openGroups = 0;
   #groupCount = 0;
   #hasAmbiguousGroups = false;
@@ -93,23 +93,23 @@ class Translator {
     if (operator === '(') {
       this.#openGroups += 1;
       this.#groupCount += 1;
-      this.#previous = 'start';
+      this.#previousToken = 'start';
     } else if (operator === ')') {
       if (this.#openGroups === 0) throw unsupportedError('an unmatched )');
       this.#requireAlternative();
       this.#openGroups -= 1;
-      this.#previous = 'group';
+      this.#previousToken = 'group';
     } else if (operator === '|') {
       this.#requireAlternative();
-      this.#previous = 'start';
+      this.#previousToken = 'start';
     } else {
-      return this.#repetition(operator === '{' ? this.#translateInterval() : operator);
+      return this.#translateRepetition(operator === '{' ? this.#translateInterval() : operator);
     }
     return operator;
   }
 
   #requireAlternative(): void {
-    if (this.#previous === 'start') throw unsupportedError('an empty group or alternative');
+    if (this.#previousToken === 'start') throw unsupportedError('an empty group or alternative');
   }
 
   #translateInterval(): string {
@@ -120,15 +120,15 @@ class Translator {
     return `{${bounds}}`;
   }
 
-  #repetition(operator: string): string {
-    if (this.#previous !== 'character' && this.#previous !== 'group') {
+  #translateRepetition(operator: string): string {
+    if (this.#previousToken !== 'character' && this.#previousToken !== 'group') {
       throw unsupportedError(`a ${operator} that does not follow a character or a group`);
     }
-    if (this.#previous === 'group') {
+    if (this.#previousToken === 'group') {
       if (this.#hasAnchorInGroup) throw unsupportedError('repeating a group after an anchor inside a group');
       this.#hasAmbiguousGroups ||= operator !== '?';
     }
-    this.#previous = 'repetition';
+    this.#previousToken = 'repetition';
     return operator;
   }
 
@@ -136,23 +136,23 @@ class Translator {
     const scanner = this.#scanner;
     const { isExtended } = this.#syntax;
     const character = scanner.next() ?? '';
-    const isAtStart = this.#previous === 'start';
-    if (character === '*' && (isExtended || !(isAtStart || this.#previous === 'anchor'))) {
-      return this.#repetition('*');
+    const isAtStart = this.#previousToken === 'start';
+    if (character === '*' && (isExtended || !(isAtStart || this.#previousToken === 'anchor'))) {
+      return this.#translateRepetition('*');
     }
     if (character === '^' || character === '$') {
       const isAtEdge = character === '^' ? isAtStart : scanner.sees(isExtended ? /$|[|)]/y : /$|\\[|)]/y);
       if (isAtEdge) return this.#recordAnchor(character);
       if (isExtended) throw unsupportedError(`an unescaped ${character} in the middle`);
     }
-    this.#previous = 'character';
+    this.#previousToken = 'character';
     if (character === '\\') return this.#translateEscape();
     if (character === '[') return this.#translateBracket();
     return character === '.' ? '.' : escapeRegex(character);
   }
 
   #recordAnchor(source: string): string {
-    this.#previous = 'anchor';
+    this.#previousToken = 'anchor';
     this.#hasAnchorInGroup ||= this.#openGroups > 0;
     return source;
   }

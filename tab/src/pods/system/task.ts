@@ -21,7 +21,7 @@ export const terminatedCode = 143;
 export function findProgram(task: Task, name: string): Program | undefined {
   const { programs, files } = task.system;
   const sh = programs.get('sh');
-  if (sh !== undefined && name.includes('/') && files.read(pathOf(task, name)) !== undefined)
+  if (sh !== undefined && name.includes('/') && files.read(resolvePath(task, name)) !== undefined)
     return (child, args) => sh(child, [name, ...args]);
   return programs.get(name.replace(/^(\/usr(\/local)?)?(\/s?bin)?\//, ''));
 }
@@ -106,11 +106,11 @@ export async function runKillable(
 export function runInterruptible(task: Task, work: (task: Task) => Promise<number>): Promise<number> {
   if (!(task.stdin instanceof Tty)) return work(task);
   const controller = new AbortController();
-  const release = task.stdin.onInterrupt(() => {
+  const removeInterruptHandler = task.stdin.onInterrupt(() => {
     task.stdout('^C\n');
     controller.abort();
   });
-  onAbort(controller.signal, release);
+  onAbort(controller.signal, removeInterruptHandler);
   return runKillable(task, controller, interruptedCode, (child) => unlessKilled(child.signal, work(child)));
 }
 
@@ -121,13 +121,13 @@ export function sleep({ system, signal }: Task, delayMs: number): Promise<void> 
 /** Never resolves. A program returns this promise to keep running until it is killed. */
 export const waitForever = (): Promise<never> => new Promise(() => {});
 
-export function pathOf({ env }: Pick<Task, 'env'>, name: string): string {
+export function resolvePath({ env }: Pick<Task, 'env'>, name: string): string {
   return `/${diskPath(name.startsWith('/') ? name : `${env.get('PWD') ?? ''}/${name}`)}`;
 }
 
 export function readFile(task: Task, name: string): string {
   const { files } = task.system;
-  const path = pathOf(task, name);
+  const path = resolvePath(task, name);
   const text = files.read(path);
   if (text !== undefined) return text;
   throw new ProgramError(

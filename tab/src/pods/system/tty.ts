@@ -4,7 +4,7 @@ export const controlKeys = { interrupt: '\x03', endOfInput: '\x04' };
 
 export interface Screen {
   /** Reports whether a program waits for a line. */
-  reading(isReading: boolean): void;
+  setReading(isReading: boolean): void;
   clear(): void;
 }
 
@@ -46,7 +46,7 @@ export class Tty implements AsyncIterable<string> {
   }
 
   dropReader(): void {
-    if (this.#wake !== undefined) this.screen?.reading(false);
+    if (this.#wake !== undefined) this.screen?.setReading(false);
     this.#wake = undefined;
   }
 
@@ -69,7 +69,7 @@ export class Tty implements AsyncIterable<string> {
       } else
         await new Promise<void>((wake) => {
           this.#wake = wake;
-          this.screen?.reading(true);
+          this.screen?.setReading(true);
         });
     }
   }

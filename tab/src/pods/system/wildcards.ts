@@ -3,7 +3,7 @@ import type { Task } from './contract.js';
 import { ProgramError, UnsupportedError } from './errors.js';
 import { compileRe2, escapeRegex } from './regex.js';
 import { Scanner } from './scanner.js';
-import { pathOf } from './task.js';
+import { resolvePath } from './task.js';
 
 const pathsMax = 2_000;
 
@@ -50,7 +50,7 @@ export function matchingPaths(task: Task, pattern: string): string[] {
     if (folders.length > pathsMax) throw new ProgramError(`a pattern may match at most ${pathsMax} paths`, 2);
   }
   const exists = (path: string) =>
-    path.endsWith('/') ? files.list(pathOf(task, path)) !== undefined : files.exists(pathOf(task, path));
+    path.endsWith('/') ? files.list(resolvePath(task, path)) !== undefined : files.exists(resolvePath(task, path));
   return folders
     .map((folder) => folder.slice(0, -1))
     .filter(exists)
@@ -62,7 +62,7 @@ function matchingNames(task: Task, folder: string, segment: string): string[] {
   // Filter by the literal prefix first. Flags and JSONPath arguments often look like patterns, and this
   // avoids compiling a regex for them.
   const prefix = withoutEscapes(/^(?:\\.|[^*?[\\])*/s.exec(segment)?.[0] ?? '');
-  return (task.system.files.list(pathOf(task, folder)) ?? [])
+  return (task.system.files.list(resolvePath(task, folder)) ?? [])
     .filter((name) => name.startsWith(prefix) && (prefix !== '' || !name.startsWith('.')))
     .filter((name) => matchesWildcards(segment, name));
 }

@@ -9,7 +9,7 @@ import type { TabVerb } from '../session.js';
 const sections: readonly Section[] = ['cluster', 'context', 'user'];
 
 /** Defines a subcommand that reads the kubeconfig. `work` returns the text to print. */
-const readVerb = (
+const defineReadVerb = (
   name: string,
   usage: string,
   flags: string[],
@@ -26,8 +26,8 @@ const readVerb = (
   },
 });
 
-const writeVerb: typeof readVerb = (name, usage, flags, work) =>
-  readVerb(name, usage, flags, (config, kubectl) => {
+const writeVerb: typeof defineReadVerb = (name, usage, flags, work) =>
+  defineReadVerb(name, usage, flags, (config, kubectl) => {
     const text = work(config, kubectl);
     config.save();
     return text;
@@ -47,7 +47,7 @@ function mergeFlagsIntoEntry(config: Kubeconfig, section: Section, name: string,
   });
 }
 
-const view = readVerb(
+const view = defineReadVerb(
   'view',
   '[--minify]',
   ['--minify', '--raw', '--flatten', outputFlag],
@@ -70,7 +70,7 @@ const view = readVerb(
   },
 );
 
-const getContexts = readVerb(
+const getContexts = defineReadVerb(
   'get-contexts',
   '[NAME...]',
   ['-o, --output=name', '--no-headers'],
@@ -89,13 +89,13 @@ const getContexts = readVerb(
 
 export const configVerbs: readonly TabVerb[] = [
   view,
-  readVerb('current-context', '', [], ({ currentContext }) => {
+  defineReadVerb('current-context', '', [], ({ currentContext }) => {
     if (currentContext === '') throw new KubectlError('current-context is not set');
     return currentContext;
   }),
   getContexts,
   ...(['cluster', 'user'] as const).map((section) =>
-    readVerb(`get-${section}s`, '', [], (config) => ['NAME', ...config.entries(section).keys()].join('\n')),
+    defineReadVerb(`get-${section}s`, '', [], (config) => ['NAME', ...config.entries(section).keys()].join('\n')),
   ),
   writeVerb('use-context|use', 'NAME', [], (config, kubectl) => {
     requireEntry(config, 'context', kubectl.newName());

@@ -10,7 +10,7 @@ import type { TabVerb } from '../session.js';
  */
 function parseLocation({ args, namespace: currentNamespace }: KubectlSession, task: Task, word: string) {
   const [, namespace = currentNamespace, pod, path = word] = /^(?:([\w-]+)\/)?([\w.-]+):(.*)$/.exec(word) ?? [];
-  const prefix =
+  const execPrefix =
     pod === undefined ? [] : ['kubectl', 'exec', '-i', pod, ...args.givenFlags, `--namespace=${namespace}`, '--'];
   const run = async (command: readonly string[], input = '') => {
     const output = { stdout: '', stderr: '' };
@@ -18,7 +18,7 @@ function parseLocation({ args, namespace: currentNamespace }: KubectlSession, ta
       output[name] = checkLength(output[name] + text);
     };
     const streams = { stdin: Pipe.of(input), stdout: writer('stdout'), stderr: writer('stderr') };
-    if ((await runProgram({ ...task, ...streams }, [...prefix, ...command])) === 0) return output.stdout;
+    if ((await runProgram({ ...task, ...streams }, [...execPrefix, ...command])) === 0) return output.stdout;
     throw new KubectlError(output.stderr.trimEnd().replace(/^find: /m, ''), { prefix: '' });
   };
   return { isLocal: pod === undefined, path: path.replace(/(?<=.)\/$/, ''), run };

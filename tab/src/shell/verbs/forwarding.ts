@@ -9,7 +9,7 @@ import { checkLength } from '../../pods/system/errors.js';
 import type { Session, TabVerb } from '../session.js';
 
 const methods = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE'] as const;
-const proxyPath =
+const proxyPathPattern =
   /^\/api\/v1\/namespaces\/([^/]+)\/(pods|services)\/(?:http:)?([^/:]+)(?::([^/]*))?\/proxy\/?(.*)/;
 
 async function requireAccess(
@@ -79,8 +79,8 @@ export const portForward: TabVerb = {
   usage: '(POD | TYPE/NAME) [LOCAL_PORT:]PORT...',
   flags: ['--address=ADDRESS'],
   async run(kubectl, task, session) {
-    const [targetName, ...pairs] = kubectl.args.positionals;
-    if (targetName === undefined || pairs.length === 0 || !pairs.every((pair) => /^(\d{0,5}:)?[\w-]+$/.test(pair)))
+    const [targetName, ...portMappings] = kubectl.args.positionals;
+    if (targetName === undefined || portMappings.length === 0 || !portMappings.every((mapping) => /^(\d{0,5}:)?[\w-]+$/.test(mapping)))
       throw kubectl.usageError('TYPE/NAME and list of ports are required for port-forward');
     const { pod, service } = await resolveTarget(kubectl, targetName);
     const { namespace, name } = pod.metadata;
@@ -96,9 +96,9 @@ export const portForward: TabVerb = {
       name,
     });
     await new Promise<void>((stop, fail) => {
-      for (const pair of pairs) {
-        const [localPort = '', remote = localPort] = pair.split(':');
-        const port = resolvePort(pod, service, remote);
+      for (const mapping of portMappings) {
+        const [localPort = '', remotePort = localPort] = mapping.split(':');
+        const port = resolvePort(pod, service, remotePort);
         const http = async (request: HttpRequest) => {
           try {
             await kubectl.client.for(podKind).get(namespace, name);
@@ -126,7 +126,7 @@ export const proxy: TabVerb = {
   run: (kubectl, task, session) =>
     new Promise<void>((stop) => {
       const http = (request: HttpRequest) =>
-        (proxyPath.test(request.path)
+        (proxyPathPattern.test(request.path)
           ? proxyToPod(kubectl, session, request)
           : proxyToApi(kubectl, request)
         ).catch((error: unknown) => {
@@ -143,7 +143,7 @@ async function proxyToPod(
   session: Session,
   request: HttpRequest,
 ): Promise<HttpResponse> {
-  const [, namespace, resource, name, port = '', podPath] = proxyPath.exec(request.path) ?? [];
+  const [, namespace, resource, name, port = '', podPath] = proxyPathPattern.exec(request.path) ?? [];
   await requireAccess(kubectl, {
     verb: request.method === 'GET' ? 'get' : 'create',
     resource,

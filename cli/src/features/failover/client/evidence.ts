@@ -53,14 +53,14 @@ export function summarizeOperations(
   period: Period,
   target: ServicePort,
 ): Observation[] {
-  const recent = operations.filter(({ timeMs }) => timeMs > period.fromMs);
+  const recentOperations = operations.filter(({ timeMs }) => timeMs > period.fromMs);
   const disturbances = findGaps(operations, period.toMs).filter(
     (gap) => gap.isDisturbed && gap.toMs > period.fromMs,
   );
   const observations: Observation[] = [];
   for (let startMs = period.fromMs; startMs < period.toMs; startMs += periodMs) {
     const toMs = Math.min(startMs + periodMs, period.toMs);
-    const periodOperations = recent.filter(({ timeMs }) => timeMs > startMs && timeMs <= toMs);
+    const periodOperations = recentOperations.filter(({ timeMs }) => timeMs > startMs && timeMs <= toMs);
     const succeeded = periodOperations.filter(({ outcome }) => outcome === 'ok').length;
     const gaps = disturbances.filter((gap) => gap.toMs > startMs && gap.fromMs < toMs);
     const isStalled = gaps.some((gap) => gap.toMs - gap.fromMs > stallMs);

@@ -67,7 +67,7 @@ export class ClientLog {
     // A malformed error line is a defect only if no valid error was parsed. Otherwise it is probably an echo,
     // as from `sh -x`.
     if (this.#strayErrorLine !== undefined && this.operations.every(({ outcome }) => outcome === 'ok'))
-      this.#reject(
+      this.#recordDefect(
         "an error counts only if its line starts with 'kubelab fail' or 'kubelab unknown'",
         this.#strayErrorLine,
       );
@@ -89,7 +89,7 @@ export class ClientLog {
     const outcome = outcomes.find((candidate) => candidate === verb);
     if (outcome !== undefined) this.#addOperation(timeMs, outcome, words);
     else if (verb === 'read') this.#addRead(timeMs, words);
-    else this.#reject("'kubelab' must be followed by ok, fail, unknown or read");
+    else this.#recordDefect("'kubelab' must be followed by ok, fail, unknown or read");
   }
 
   #addRead(timeMs: number, values: readonly string[]): void {
@@ -113,16 +113,16 @@ export class ClientLog {
       return;
     }
     // A misspelled write= would otherwise turn off the check for lost writes.
-    if (message !== '') this.#reject("'kubelab ok' takes only write=VALUE and ms=NUMBER");
-    if (latencyText !== undefined && latencyMs === undefined) this.#reject('ms= must be a number');
+    if (message !== '') this.#recordDefect("'kubelab ok' takes only write=VALUE and ms=NUMBER");
+    if (latencyText !== undefined && latencyMs === undefined) this.#recordDefect('ms= must be a number');
     if (writtenValue === undefined) return;
-    if (writtenValue === '' || this.acknowledgedValues.has(writtenValue)) this.#reject('each write needs a unique value');
+    if (writtenValue === '' || this.acknowledgedValues.has(writtenValue)) this.#recordDefect('each write needs a unique value');
     this.acknowledgedValues.add(writtenValue);
     this.readBack = undefined;
     this.firstReadAtMs = undefined;
   }
 
-  #reject(reason: string, lineNumber = this.lines.length): void {
+  #recordDefect(reason: string, lineNumber = this.lines.length): void {
     this.defect ??= `line ${lineNumber} of the client's output: ${reason}`;
   }
 }

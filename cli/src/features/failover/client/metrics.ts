@@ -79,9 +79,9 @@ export function computeClientMetrics(log: ClientLog, faults: readonly Period[], 
     errorRate: operations.length === 0 ? null : errors.length / operations.length,
     outageMs: Math.round(gaps.reduce((longest, { fromMs, toMs }) => Math.max(longest, toMs - fromMs), 0)),
     latencyP99Ms: latencies[Math.ceil(latencies.length * 0.99) - 1] ?? null,
-    recoveryMs: recoveryMs(gaps, faults),
+    recoveryMs: computeRecoveryMs(gaps, faults),
     acknowledgedWrites: log.acknowledgedValues.size,
-    ...readMetrics(log, Math.max(...faults.map(({ toMs }) => toMs))),
+    ...compareReadWithWrites(log, Math.max(...faults.map(({ toMs }) => toMs))),
     errors: mostCommonErrors(errors),
   };
 }
@@ -90,7 +90,7 @@ export function computeClientMetrics(log: ClientLog, faults: readonly Period[], 
  * Returns the longest recovery time. A disturbance is attributed to the latest fault that started before the
  * disturbance ended or had lasted for `stallMs`.
  */
-function recoveryMs(gaps: readonly Gap[], faults: readonly Period[]): number | null {
+function computeRecoveryMs(gaps: readonly Gap[], faults: readonly Period[]): number | null {
   let longestMs = 0;
   for (const gap of gaps.filter(({ isDisturbed }) => isDisturbed)) {
     if (gap.isOpen) return null;
@@ -110,7 +110,7 @@ type ReadMetrics = Pick<
  * Compares the client's final read with its writes. A read made before the faults were healed is ignored,
  * because it may come from a primary whose data is discarded later.
  */
-function readMetrics(log: ClientLog, healedAtMs: number): ReadMetrics {
+function compareReadWithWrites(log: ClientLog, healedAtMs: number): ReadMetrics {
   const { acknowledgedValues, unacknowledged, unnamedWrites, readBack } = log;
   if (acknowledgedValues.size === 0 || readBack === undefined || readBack.startedAtMs < healedAtMs)
     return {

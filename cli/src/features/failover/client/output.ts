@@ -19,7 +19,7 @@ const valueChunks = /\S.{0,8000}\S*/gs;
 export type Redact = (text: string) => string;
 
 /** Returns a function that masks the pod's credentials and escapes control characters. */
-export async function redactorFor(api: Client, pod: Pod): Promise<Redact> {
+export async function createRedactor(api: Client, pod: Pod): Promise<Redact> {
   const secrets = await Promise.all(
     secretNames(pod).map((name) =>
       api.for<Secret>(secretKind).get(pod.metadata.namespace, name).catch(ignoreNotFound),

@@ -23,7 +23,7 @@ const quotaWaitMs = 10_000;
 const limitRangeKind = kindInfo({ kind: { group: '', version: 'v1', kind: 'LimitRange' } });
 const quotaKind = kindInfo({ kind: { group: '', version: 'v1', kind: 'ResourceQuota' } });
 /** Meets the restricted Pod Security Standard. */
-const restricted: Container['securityContext'] = {
+const restrictedSecurityContext: Container['securityContext'] = {
   runAsNonRoot: true,
   runAsUser: 65_534,
   allowPrivilegeEscalation: false,
@@ -78,7 +78,7 @@ export function buildClientPod(
 export async function createClientPod(session: Session, pod: Pod): Promise<void> {
   const tryCreate = async (): Promise<string | undefined> => {
     let rejection = '';
-    for (const variant of session.test.client?.probe ? await probeVariants(session, pod) : [pod]) {
+    for (const variant of session.test.client?.probe ? await buildProbeVariants(session, pod) : [pod]) {
       try {
         await session.api.for<Pod>(podKind).create(variant);
         return undefined;
@@ -94,14 +94,14 @@ export async function createClientPod(session: Session, pod: Pod): Promise<void>
   if (refusal !== undefined) throw new UsageError(refusal);
 }
 
-async function probeVariants({ api }: Session, pod: Pod): Promise<Pod[]> {
+async function buildProbeVariants({ api }: Session, pod: Pod): Promise<Pod[]> {
   const { namespace } = pod.metadata;
-  const { items: ranges } = await api.for<LimitRange>(limitRangeKind).list({ namespace });
+  const { items: limitRanges } = await api.for<LimitRange>(limitRangeKind).list({ namespace });
   const { items: quotas } = await api.for<ResourceQuota>(quotaKind).list({ namespace });
-  const resources = probeResources(ranges, quotas);
+  const resources = probeResources(limitRanges, quotas);
   const variants = [
-    ranges.length + quotas.length > 0 ? { resources } : {},
-    { resources, securityContext: restricted },
+    limitRanges.length + quotas.length > 0 ? { resources } : {},
+    { resources, securityContext: restrictedSecurityContext },
   ];
   return variants.map((fields) => ({
     ...pod,

@@ -3,7 +3,7 @@ import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { redactOutput } from '@kubelab/telemetry/redaction';
 import { UsageError } from '@kubelab/terminal';
 import type { ClientSpec } from '../contract.js';
-import { hasFinished, isReady, podState } from '../readiness.js';
+import { hasFinished, isReady, describePodState } from '../readiness.js';
 import {
   pollMs,
   pollUntilClear,
@@ -65,10 +65,10 @@ export class RunningClient {
     await createClientPod(this.#session, this.pod);
     const hasStarted = () => (this.#containerState?.running ?? this.#containerState?.terminated) !== undefined;
     await pollUntilClear(this.#session, async () => {
-      await this.#refresh();
-      return hasStarted() || hasFinished(this.pod) ? undefined : `the client: ${podState(this.pod)}`;
+      await this.#refreshPod();
+      return hasStarted() || hasFinished(this.pod) ? undefined : `the client: ${describePodState(this.pod)}`;
     });
-    if (!hasStarted()) throw new UsageError(`the client did not start: ${podState(this.pod)}`);
+    if (!hasStarted()) throw new UsageError(`the client did not start: ${describePodState(this.pod)}`);
     const termination = this.#containerState?.terminated;
     if (termination?.reason === 'StartError')
       throw new UsageError(
@@ -82,7 +82,7 @@ export class RunningClient {
    * Rejects with TestFailure if the client has exited or its log is invalid.
    */
   async whyUnhealthy(sinceMs: number): Promise<string | undefined> {
-    await this.#refresh();
+    await this.#refreshPod();
     const nowMs = this.#session.host.world.clock.nowMs();
     const { defect, operations } = this.log;
     const termination = this.#containerState?.terminated;
@@ -155,13 +155,13 @@ export class RunningClient {
 
   #awaitExit(expectedMs: number): Promise<string | undefined> {
     const checkExited = async () => {
-      await this.#refresh();
+      await this.#refreshPod();
       return this.#containerState?.terminated === undefined ? 'the client has not exited' : undefined;
     };
     return pollUntilClear(this.#session, checkExited, expectedMs + this.#session.test.timeoutMs);
   }
 
-  async #refresh(): Promise<void> {
+  async #refreshPod(): Promise<void> {
     const pod = await this.#pods
       .get(this.pod.metadata.namespace, this.pod.metadata.name)
       .catch(ignoreNotFound);

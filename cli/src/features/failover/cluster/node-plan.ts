@@ -55,8 +55,8 @@ export function planNodes(
 
 function assignGroup(group: PodGroup, neededCount: number, nodes: readonly PlannedNode[]): void {
   const { spec } = group;
-  const required = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
-  const terms = (required?.nodeSelectorTerms ?? [{}]).map(({ matchExpressions }) => matchExpressions ?? []);
+  const requiredAffinity = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
+  const terms = (requiredAffinity?.nodeSelectorTerms ?? [{}]).map(({ matchExpressions }) => matchExpressions ?? []);
   const { apart } = topologyKeysOf(spec);
   // If the placement rules allow only certain zones, no spare zone can be added. Each zone gets a spare node
   // instead.
@@ -95,8 +95,8 @@ function tryLabels(node: PlannedNode, wantedLabels: Labels, groups: readonly Pod
 
 function isEligible(node: Node, spec: PodSpec): boolean {
   if (spec.nodeName && spec.nodeName !== node.metadata.name) return false;
-  const required = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
-  if (required && !required.nodeSelectorTerms) return false;
+  const requiredAffinity = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
+  if (requiredAffinity && !requiredAffinity.nodeSelectorTerms) return false;
   const matches = compileRequiredAffinity({ apiVersion: 'v1', kind: 'Pod', metadata: { name: '' }, spec });
   return matches?.(node) ?? true;
 }

@@ -82,13 +82,13 @@ export function topologyKeysOf(spec: PodSpec): Record<'apart' | 'together' | 'pr
   const { podAffinity, podAntiAffinity } = spec.affinity ?? {};
   const extractKeys = (rules: readonly ({ topologyKey: string } | undefined)[]) =>
     rules.flatMap((rule) => rule?.topologyKey || []).filter((key) => key !== hostnameLabel);
-  const preferred = [podAffinity, podAntiAffinity]
+  const preferredTerms = [podAffinity, podAntiAffinity]
     .flatMap((affinity) => affinity?.preferredDuringSchedulingIgnoredDuringExecution ?? [])
     .map(({ podAffinityTerm }) => podAffinityTerm);
   return {
     apart: extractKeys([...requiredAntiAffinity(spec), ...requiredSpread(spec)]),
     together: extractKeys(podAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []),
-    preferred: extractKeys([...preferred, ...(spec.topologySpreadConstraints ?? [])]),
+    preferred: extractKeys([...preferredTerms, ...(spec.topologySpreadConstraints ?? [])]),
   };
 }
 

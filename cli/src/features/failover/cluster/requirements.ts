@@ -60,7 +60,7 @@ type Host = Pick<CommandHost, 'world' | 'uid'>;
  * Rejects with a UsageError that lists what is missing. Support for Linux namespaces is checked later, by
  * `kubelab up`.
  */
-export async function requireMachine(
+export async function checkMachineRequirements(
   host: Host,
   { cases, cluster, isStrict }: Pick<FailoverTest, 'cases' | 'cluster' | 'isStrict'>,
 ): Promise<void> {

@@ -39,7 +39,7 @@ export class ClusterSetup {
   readonly #session: Session;
   readonly #options: SetupOptions;
   /** The StorageClasses that the test provides, each with the class that it replaced. */
-  readonly #replaced = new Map<string, StorageClass | undefined>();
+  readonly #originalClasses = new Map<string, StorageClass | undefined>();
   #missingClassesHint: string | undefined;
 
   constructor(session: Session, options: SetupOptions) {
@@ -55,7 +55,7 @@ export class ClusterSetup {
     const { host, dataDirectory, test } = this.#session;
     const { cluster, tls } = await clusterOf(host, dataDirectory);
     const kubelabCommand = `${invokedCommand(host)}${clusterFlag(host.dataDirectory, dataDirectory)}`;
-    const restart = cluster.containers
+    const restartCommand = cluster.containers
       ? 'KUBELAB_STRICT=true docker compose up --detach --wait'
       : `${kubelabCommand} down && ${kubelabCommand} up --strict --detach`;
     const supervisor = connectSupervisor(host.wireContext('kubelab'), cluster, tls);
@@ -67,7 +67,7 @@ export class ClusterSetup {
         // A non-strict test can run even if the supervisor is unreachable.
         if (test.isStrict || !isSetupError(error)) throw error;
       }
-      return test.isStrict ? requireStrict(components, restart) : undefined;
+      return test.isStrict ? requireStrict(components, restartCommand) : undefined;
     };
     const problem = await pollUntilClear(this.#session, checkStrict, statusTimeoutMs).finally(() =>
       supervisor.close(),
@@ -87,7 +87,7 @@ export class ClusterSetup {
     const { test } = this.#session;
     await this.#provideClasses();
     const objects = test.objects.filter(
-      (object) => !isStorageClass(object) || !this.#replaced.has(object.metadata.name),
+      (object) => !isStorageClass(object) || !this.#originalClasses.has(object.metadata.name),
     );
     if (!test.isStrict || !this.#options.isTemporary) return objects;
     await hideFromTopology(this.#session);
@@ -106,7 +106,7 @@ export class ClusterSetup {
   /** Restores the cluster's StorageClasses. Returns an error message if that fails. */
   restore(): Promise<string | undefined> {
     return pollUntilClear(uninterruptible(this.#session), async () => {
-      for (const [name, originalClass] of this.#replaced) await this.#replaceClass(name, originalClass);
+      for (const [name, originalClass] of this.#originalClasses) await this.#replaceClass(name, originalClass);
       return undefined;
     });
   }
@@ -139,7 +139,7 @@ export class ClusterSetup {
     const { classes, missingClasses, shared } = planStorage(test, existingObjects, !containers);
     for (const storageClass of classes) {
       const { name } = storageClass.metadata;
-      this.#replaced.set(
+      this.#originalClasses.set(
         name,
         existingObjects.filter(isStorageClass).find(({ metadata }) => metadata.name === name),
       );

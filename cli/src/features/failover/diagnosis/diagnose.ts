@@ -5,14 +5,14 @@ import type { CaseResult } from '../contract.js';
 import type { Evidence, WorkloadRecord } from '../evidence/contract.js';
 import { isUnplannedFailure } from '../rules/judge.js';
 import type { Cause } from './contract.js';
-import { type Attempt, type Finding, type Row, rowOf } from './row.js';
+import { type Attempt, type Finding, type Row, buildRow } from './row.js';
 import { detectBlockedDrain, detectBlockedReplacement, detectBlockedRollout } from './rules/blocked.js';
-import { detectApiDependency, detectHungClient, persistentErrors } from './rules/callers.js';
+import { detectApiDependency, detectHungClient, detectPersistentErrors } from './rules/callers.js';
 import { detectExitingContainer, detectProbeKill, stuckContainer } from './rules/containers.js';
 import { detectAppliedFailedWrites, detectLostWrites } from './rules/data.js';
-import { partialOutage, totalOutage, unreadyBystanders } from './rules/outages.js';
+import { detectPartialOutage, totalOutage, unreadyBystanders } from './rules/outages.js';
 import { downgradeTimeoutFindings, detectOverload, unlessOverloaded } from './rules/overload.js';
-import { detectFrozenEndpoint, prematureEndpoint, unreadyEndpoint } from './rules/readiness.js';
+import { detectFrozenEndpoint, detectPrematureEndpoint, unreadyEndpoint } from './rules/readiness.js';
 import { detectAbruptShutdown, detectEarlySidecar, detectLingeringConnections } from './rules/shutdown.js';
 import { dependenciesOf } from './timeline.js';
 
@@ -36,11 +36,11 @@ const causeRules: readonly Rule[] = [
   perWorkload(unreadyEndpoint),
   detectHungClient,
   perWorkload(detectFrozenEndpoint),
-  unlessOverloaded(perWorkload(detectAbruptShutdown, prematureEndpoint)),
-  unlessOverloaded(perWorkload(partialOutage)),
+  unlessOverloaded(perWorkload(detectAbruptShutdown, detectPrematureEndpoint)),
+  unlessOverloaded(perWorkload(detectPartialOutage)),
   detectOverload,
   perWorkload(detectEarlySidecar),
-  perWorkload(persistentErrors),
+  perWorkload(detectPersistentErrors),
   perWorkload(detectLingeringConnections),
   detectApiDependency,
 ];
@@ -50,7 +50,7 @@ const causeRules: readonly Rule[] = [
  * log.
  */
 export function diagnose(result: CaseResult, lines: readonly string[], evidence: Evidence): Cause[] {
-  const fullRow = rowOf(result, lines, evidence);
+  const fullRow = buildRow(result, lines, evidence);
   const findings: Finding[] = [];
   let row = fullRow;
   for (const rule of causeRules) {

@@ -2,7 +2,7 @@
 import { type Container, matchesSelector, type Probe } from '@kubelab/api';
 import type { ObjectId, WorkloadRecord } from '../evidence/contract.js';
 import type { Cause, Change } from './contract.js';
-import { type Row, requestSeconds } from './row.js';
+import { type Row, slowestRequestSeconds } from './row.js';
 import { graceSeconds, hasPersistentVolume, preStopSeconds, serverOf, statefulReason } from './settings.js';
 import { dependenciesOf, servicesOf } from './timeline.js';
 
@@ -35,7 +35,7 @@ export function replaceHandler(oldHandler: object | undefined, fields: object): 
 export function delayShutdown(row: Row, workload: WorkloadRecord, hasHookFailed: boolean): Remedy {
   const { container } = serverOf(row, workload);
   const currentSleepSeconds = preStopSeconds(container);
-  const sleepSeconds = Math.ceil(Math.max(currentSleepSeconds ?? 0, shutdownDelaySeconds + requestSeconds(row)));
+  const sleepSeconds = Math.ceil(Math.max(currentSleepSeconds ?? 0, shutdownDelaySeconds + slowestRequestSeconds(row)));
   const advice: string[] = [];
   const changes: Change[] = [];
   if (currentSleepSeconds === undefined) {
@@ -57,15 +57,15 @@ export function delayShutdown(row: Row, workload: WorkloadRecord, hasHookFailed:
 export function findKnownRequest(
   row: Row,
   workload: WorkloadRecord,
-  prefers: 'probe' | 'caller',
+  preferredSource: 'probe' | 'caller',
 ): Probe | undefined {
   const { container, port } = serverOf(row, workload);
   const { readinessProbe, livenessProbe, startupProbe } = container;
-  const probes = [livenessProbe?.httpGet, startupProbe?.httpGet].filter((request) => !request?.httpHeaders);
+  const probeRequests = [livenessProbe?.httpGet, startupProbe?.httpGet].filter((request) => !request?.httpHeaders);
   const callerRequests = servicesOf(row, workload).flatMap(({ httpPath: path }) =>
     path && port ? { path, port } : [],
   );
-  const httpGet = (prefers === 'probe' ? [...probes, ...callerRequests] : callerRequests).find(
+  const httpGet = (preferredSource === 'probe' ? [...probeRequests, ...callerRequests] : callerRequests).find(
     (request) =>
       request &&
       (request.path !== readinessProbe?.httpGet?.path || request.port !== readinessProbe?.httpGet?.port),
@@ -76,7 +76,7 @@ export function findKnownRequest(
 export function setReadinessProbe(row: Row, workload: WorkloadRecord, handler: Probe | undefined): Change[] {
   if (handler === undefined) return [];
   const { container } = serverOf(row, workload);
-  const timing = { periodSeconds: 3, timeoutSeconds: 2 + requestSeconds(row) };
+  const timing = { periodSeconds: 3, timeoutSeconds: 2 + slowestRequestSeconds(row) };
   const readinessProbe = replaceHandler(container.readinessProbe, { ...handler, ...timing });
   return [containerChange(workload, container, { readinessProbe })];
 }
@@ -92,7 +92,7 @@ export function fixEarlyReadiness(row: Row, workload: WorkloadRecord): Remedy {
     return { advice, changes: setReadinessProbe(row, workload, handler) };
   const { container } = serverOf(row, workload);
   const timing = container.startupProbe ? {} : { periodSeconds: 2, failureThreshold: 150 };
-  const timeoutSeconds = Math.max(container.startupProbe?.timeoutSeconds ?? 0, 2 + requestSeconds(row));
+  const timeoutSeconds = Math.max(container.startupProbe?.timeoutSeconds ?? 0, 2 + slowestRequestSeconds(row));
   const startupProbe = replaceHandler(container.startupProbe, { ...handler, ...timing, timeoutSeconds });
   return { advice, changes: [containerChange(workload, container, { startupProbe })] };
 }

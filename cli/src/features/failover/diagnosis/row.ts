@@ -8,7 +8,7 @@ import { isUnplannedFailure } from '../rules/judge.js';
 import type { Cause } from './contract.js';
 
 /** If the client did not recover, only errors from this long before the end of the fault are diagnosed. */
-const persistentMs = 15_000;
+const finalWindowMs = 15_000;
 
 /** An operation from its start to its result, or a time in which the client reported nothing. */
 export interface Attempt extends Period {
@@ -37,7 +37,7 @@ export interface Finding
   readonly explainedSymptoms?: readonly Attempt[] | undefined;
 }
 
-export function rowOf(result: CaseResult, lines: readonly string[], evidence: Evidence): Row {
+export function buildRow(result: CaseResult, lines: readonly string[], evidence: Evidence): Row {
   const log = new ClientLog();
   log.append(new TextEncoder().encode(lines.join('\n')));
   log.end();
@@ -84,7 +84,7 @@ function failedPeriods(result: CaseResult, endMs: number): Period[] {
     // A built-in test case stops at its first failed round, so only its last fault matters.
     if (name !== 'steps' && index < faults.length - 1) return [];
     const toMs = fault.healedMs ?? Math.min(whole.toMs, endMs);
-    const finalPeriod = { fromMs: Math.max(fault.fromMs, toMs - persistentMs), toMs };
+    const finalPeriod = { fromMs: Math.max(fault.fromMs, toMs - finalWindowMs), toMs };
     const laterPeriod = { ...whole, fromMs: fault.toMs + healthyMs };
     const failsLater = violates(result, 'stays-up') || result.figures?.recoveryMs === null;
     return [...(violates(result, 'recovers') ? [finalPeriod] : []), ...(failsLater ? [laterPeriod] : [])];
@@ -118,7 +118,7 @@ export function successRate({ attempts }: Row, { fromMs, toMs }: Period): number
 }
 
 /** The duration of the slowest operation before the first fault. */
-export function requestSeconds({ attempts, startMs }: Row): number {
+export function slowestRequestSeconds({ attempts, startMs }: Row): number {
   const baselineAttempts = attempts.filter(({ result, toMs }) => result === 'ok' && toMs < startMs);
   return Math.round(baselineAttempts.reduce((longestMs, { fromMs, toMs }) => Math.max(longestMs, toMs - fromMs), 0) / 1_000);
 }

@@ -34,8 +34,8 @@ export async function collectEvidence(session: Session, recorder: Recorder): Pro
   const { namespaces, endpoints, nodes, events } = recorder;
   const pods = [...recorder.pods.values()];
   const gaps = [...recorder.gaps];
-  const readOrRecordGap = <T>(subject: string, reading: Promise<T[]>): Promise<T[]> =>
-    reading.catch((error: unknown) => {
+  const readOrRecordGap = <T>(subject: string, pendingRead: Promise<T[]>): Promise<T[]> =>
+    pendingRead.catch((error: unknown) => {
       if (!isSetupError(error)) throw error;
       // Drops the advice after the semicolon, because the cluster may be gone when the report is read.
       gaps.push(`${subject} could not be read: ${redactText(error.message).split(';')[0]}`);
@@ -60,7 +60,7 @@ export async function collectEvidence(session: Session, recorder: Recorder): Pro
     workloads: await readInNamespaces('Workloads', (name) => readWorkloads(session, name)),
     budgets: await readInNamespaces('PodDisruptionBudgets', (name) => readBudgets(session, name)),
     ...liveEvidence,
-    pods: pods.map((pod) => podRecord(pod, logs.get(pod) ?? [])),
+    pods: pods.map((pod) => toPodRecord(pod, logs.get(pod) ?? [])),
     endpoints,
     nodes,
     events,
@@ -73,12 +73,12 @@ function isClient({ pod }: RecordedPod): boolean {
   return pod.metadata.labels?.[clientKey] !== undefined;
 }
 
-function podRecord(recorded: RecordedPod, logs: readonly ContainerLog[]): PodRecord {
-  const { pod, changes, sockets, removedMs } = recorded;
+function toPodRecord(recordedPod: RecordedPod, logs: readonly ContainerLog[]): PodRecord {
+  const { pod, changes, sockets, removedMs } = recordedPod;
   return {
     key: keyOf(pod),
     uid: pod.metadata.uid ?? '',
-    isClient: isClient(recorded),
+    isClient: isClient(recordedPod),
     owner: ownerOf(pod),
     node: pod.spec?.nodeName,
     address: pod.status?.podIP,

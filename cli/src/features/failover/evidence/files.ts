@@ -10,7 +10,7 @@ type TimelineEntry = readonly [timeMs: number, object: string, text: string];
 export function renderEvidenceFiles(evidence: Evidence): Map<string, string> {
   const files = new Map<string, readonly string[]>([
     ['evidence.json', [JSON.stringify(evidence)]],
-    ['pods.txt', placementLines(evidence)],
+    ['pods.txt', formatPodTable(evidence)],
     ['events.txt', formatTimeline(evidence)],
   ]);
   for (const { key, uid, logs } of evidence.pods) {
@@ -24,7 +24,7 @@ export function renderEvidenceFiles(evidence: Evidence): Map<string, string> {
   return new Map([...files].map(([name, lines]) => [name, `${lines.join('\n')}\n`]));
 }
 
-function placementLines({ pods, nodes, why, gaps }: Evidence): string[] {
+function formatPodTable({ pods, nodes, why, gaps }: Evidence): string[] {
   const rows = pods.map(({ key, node, address, changes, removedMs }) => {
     const lastChange = removedMs === undefined ? changes.at(-1) : undefined;
     const zone = nodes.find((change) => change.node === node)?.zone;

@@ -1,7 +1,7 @@
 import { objectPath, podKind } from '@kubelab/api';
 import type { LogResponse } from '@kubelab/history/logs';
 import type { HistoryClient } from '../../../cluster/history-client.js';
-import { redactLines, redactorFor, shorten } from '../client/output.js';
+import { redactLines, createRedactor, shorten } from '../client/output.js';
 import type { Session } from '../session.js';
 import type { ContainerLog } from './contract.js';
 import type { RecordedPod } from './recorder.js';
@@ -19,20 +19,20 @@ type Source = Pick<ContainerLog, 'container' | 'run'>;
 export async function readLogs(
   session: Session,
   history: HistoryClient,
-  recorded: RecordedPod,
+  recordedPod: RecordedPod,
 ): Promise<ContainerLog[]> {
-  const redact = await redactorFor(session.api, recorded.pod);
-  const sources = (recorded.changes.at(-1)?.containers ?? []).flatMap(({ name, restarts }): Source[] => {
-    if (recorded.removedMs !== undefined) return [{ container: name, run: 'deleted' }];
+  const redact = await createRedactor(session.api, recordedPod.pod);
+  const sources = (recordedPod.changes.at(-1)?.containers ?? []).flatMap(({ name, restarts }): Source[] => {
+    if (recordedPod.removedMs !== undefined) return [{ container: name, run: 'deleted' }];
     const currentRun = { container: name, run: 'current' } as const;
     return restarts === 0 ? [currentRun] : [{ container: name, run: 'previous' }, currentRun];
   });
   const logs: ContainerLog[] = [];
   for (const source of sources) {
-    let lines = source.run === 'deleted' ? undefined : await readFromNode(session, recorded, source);
+    let lines = source.run === 'deleted' ? undefined : await readFromNode(session, recordedPod, source);
     // The previous run needs no fallback, because the history query for the current run also returns its
     // lines.
-    lines ??= source.run === 'previous' ? [] : await readFromHistory(history, recorded, source);
+    lines ??= source.run === 'previous' ? [] : await readFromHistory(history, recordedPod, source);
     if (lines.length > 0) logs.push({ ...source, lines: redactLines(lines, redact).map(shorten) });
   }
   return logs;

@@ -17,7 +17,7 @@ import { type HistoryClient, withHistory } from '../../../cluster/history-client
 import { isReady } from '../readiness.js';
 import type { Session } from '../session.js';
 import type { EndpointChange, EventRecord, NodeChange, PodChange, SocketChange, Timed } from './contract.js';
-import { toEventRecord, podChange, socketChange } from './records.js';
+import { toEventRecord, toPodChange, socketChange } from './records.js';
 
 /** Beyond these limits, later pods and changes are dropped, and `gaps` says so. */
 const podsMax = 300;
@@ -105,7 +105,7 @@ export class Recorder {
     const podIP = pod.status?.podIP ?? recordedPod?.pod.status?.podIP;
     const latestPod = { ...pod, status: { ...pod.status, podIP } };
     this.pods.set(pod.metadata.uid, { pod: latestPod, changes, sockets, removedMs });
-    this.#appendIfChanged(changes, podChange(pod, this.#nowMs()), changes.at(-1), changesPerPodMax);
+    this.#appendIfChanged(changes, toPodChange(pod, this.#nowMs()), changes.at(-1), changesPerPodMax);
   }
 
   #addEndpoints(changedSlice: EndpointSlice, slices: readonly EndpointSlice[]): void {
@@ -116,8 +116,8 @@ export class Recorder {
       .flatMap((slice) => (serviceOf(slice) === service ? (slice.endpoints ?? []) : []))
       .flatMap(({ conditions, targetRef }) => (conditions?.ready === false ? [] : (targetRef?.uid ?? [])))
       .sort();
-    const previous = this.endpoints.findLast((change) => change.service === service);
-    this.#appendIfChanged(this.endpoints, { timeMs: this.#nowMs(), service, ready }, previous);
+    const previousChange = this.endpoints.findLast((change) => change.service === service);
+    this.#appendIfChanged(this.endpoints, { timeMs: this.#nowMs(), service, ready }, previousChange);
   }
 
   #addNode(node: Node): void {
@@ -128,8 +128,8 @@ export class Recorder {
       isReady: isReady(node),
       isCordoned: node.spec?.unschedulable === true,
     };
-    const previous = this.nodes.findLast((other) => other.node === change.node);
-    this.#appendIfChanged(this.nodes, change, previous);
+    const previousChange = this.nodes.findLast((other) => other.node === change.node);
+    this.#appendIfChanged(this.nodes, change, previousChange);
   }
 
   /** Polls the pods' open sockets, because the history service stores only the latest sample of each pod. */
@@ -157,8 +157,8 @@ export class Recorder {
     }
   }
 
-  #appendIfChanged<T extends Timed>(list: T[], change: T, previous: T | undefined, limit = changesMax): void {
-    if (JSON.stringify({ ...previous, timeMs: 0 }) === JSON.stringify({ ...change, timeMs: 0 })) return;
+  #appendIfChanged<T extends Timed>(list: T[], change: T, previousChange: T | undefined, limit = changesMax): void {
+    if (JSON.stringify({ ...previousChange, timeMs: 0 }) === JSON.stringify({ ...change, timeMs: 0 })) return;
     if (list.length < limit) list.push(change);
     else this.gaps.add('There were too many changes, so the last ones were not recorded.');
   }

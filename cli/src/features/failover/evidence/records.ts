@@ -12,7 +12,7 @@ import { shorten } from '../client/output.js';
 import { isReady } from '../readiness.js';
 import type { EventRecord, ObjectId, PodChange, SocketChange, WorkloadRecord } from './contract.js';
 
-const readOnlyVolumes = ['configMap', 'secret', 'projected', 'downwardAPI', 'image'];
+const readOnlyVolumeTypes = ['configMap', 'secret', 'projected', 'downwardAPI', 'image'];
 
 export function idOf({ kind, metadata: { namespace = '', name } }: KubeObject): ObjectId {
   return { kind, namespace, name };
@@ -71,10 +71,10 @@ function writableMounts({ containers, volumes = [] }: PodSpec): WorkloadRecord['
       // A mount without a volume refers to a volumeClaimTemplate.
       return { type: fields.find((field) => field !== 'name') ?? 'persistentVolumeClaim', path: mountPath };
     })
-    .filter(({ type }) => !readOnlyVolumes.includes(type));
+    .filter(({ type }) => !readOnlyVolumeTypes.includes(type));
 }
 
-export function podChange(pod: Pod, timeMs: number): PodChange {
+export function toPodChange(pod: Pod, timeMs: number): PodChange {
   const { initContainerStatuses = [], containerStatuses = [], conditions = [] } = pod.status ?? {};
   return {
     timeMs,
@@ -96,13 +96,13 @@ export function podChange(pod: Pod, timeMs: number): PodChange {
 
 export function socketChange({ timeMs, listening, flows }: ObservedPod): SocketChange {
   const outgoingFlows = flows.filter(({ direction }) => direction === 'out');
-  const peers = (list: readonly ObservedFlow[]): string[] =>
+  const peerNamesOf = (list: readonly ObservedFlow[]): string[] =>
     [...new Set(list.map((flow) => flow.peerService ?? flow.peerPod ?? flow.peerAddress))].sort();
   return {
     timeMs,
     listening: listening.filter(({ protocol }) => protocol === 'TCP').map(({ port }) => port),
-    connected: peers(outgoingFlows),
-    stalled: peers(outgoingFlows.filter(({ stalled }) => stalled > 0)),
+    connected: peerNamesOf(outgoingFlows),
+    stalled: peerNamesOf(outgoingFlows.filter(({ stalled }) => stalled > 0)),
   };
 }
 

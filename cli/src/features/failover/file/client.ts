@@ -3,7 +3,7 @@ import type { Container, Job, KubeObject, PodTemplateSpec, YamlMap } from '@kube
 import { errorAt, rejectUnknownFields } from '@kubelab/chaos-engine/scenario';
 import { readUserFile } from '@kubelab/world';
 import type { ClientSpec } from '../contract.js';
-import { ingressAddress, routeFor } from '../install/ingress.js';
+import { ingressAddress, findRoute } from '../install/ingress.js';
 import { ofKind } from '../install/objects.js';
 import { clientFields, clientFormat, clientKinds } from './format.js';
 import { readHttpRequest } from './http-request.js';
@@ -38,9 +38,9 @@ export async function readClient(
   };
   if (kind === 'job') return { ...commonFields, template: await readJobTemplate(folder, map) };
   if (kind === 'image') return { ...commonFields, template: { spec: { containers: [readImageContainer(map)] } } };
-  const url = probeUrl(map, kind);
+  const url = readProbeUrl(map, kind);
   const port = url.port || (url.protocol === 'https:' ? '443' : '80');
-  const route = kind === 'http' ? routeFor(objects, url) : undefined;
+  const route = kind === 'http' ? findRoute(objects, url) : undefined;
   const usesIngress =
     clientFormat.read(map, 'ingress') ?? (route !== undefined && !isServiceHost(objects, url));
   const backend =
@@ -51,7 +51,7 @@ export async function readClient(
     service: commonFields.service ?? (usesIngress ? backend : `${url.hostname}:${port}`),
     warning:
       kind === 'tcp' && clientFormat.read(map, 'response') === undefined ? uncheckedResponse : undefined,
-    template: { spec: { containers: [probeContainer(map, url, usesIngress)] } },
+    template: { spec: { containers: [buildProbeContainer(map, url, usesIngress)] } },
   };
 }
 
@@ -61,7 +61,7 @@ function isServiceHost(objects: readonly KubeObject[], { hostname }: URL): boole
   );
 }
 
-function probeUrl(map: YamlMap, kind: 'http' | 'tcp'): URL {
+function readProbeUrl(map: YamlMap, kind: 'http' | 'tcp'): URL {
   const address = clientFormat.read(map, kind);
   const text = kind === 'tcp' ? `tcp://${address}` : address;
   const addressPattern = kind === 'tcp' ? /^[^/]+:[1-9]\d*$/ : /^https?:\/\//;
@@ -73,7 +73,7 @@ function probeUrl(map: YamlMap, kind: 'http' | 'tcp'): URL {
   );
 }
 
-function probeContainer(map: YamlMap, url: URL, usesIngress: boolean): Container {
+function buildProbeContainer(map: YamlMap, url: URL, usesIngress: boolean): Container {
   const probe = {
     url: url.href,
     rate: clientFormat.read(map, 'rate'),

@@ -1,5 +1,5 @@
 import type { YamlMap } from '@kubelab/api';
-import { plainValue } from '@kubelab/chaos-engine/scenario';
+import { toPlainValue } from '@kubelab/chaos-engine/scenario';
 import { nodesMax } from '@kubelab/supervisor/cluster';
 import { listOf, propertiesOf } from '@kubelab/world/helpers';
 import { parseClusterNode } from '../../reconfigure/config-file.js';
@@ -41,7 +41,7 @@ export function clusterOf(root: YamlMap, folder: string, isStrict: boolean): Fai
   const hasClient = root.fields.has('client');
   const cluster: Record<string, unknown> = {
     ...(hasClient && minimalControlPlane),
-    ...propertiesOf(plainValue(map)),
+    ...propertiesOf(toPlainValue(map)),
     ...Object.fromEntries(options.map(({ name, text }) => [name, text])),
     runtime: 'namespace',
   };

@@ -4,7 +4,7 @@
  */
 import type { YamlMap, YamlNode } from '@kubelab/api';
 import { parseDuration } from '@kubelab/chaos';
-import { readChoice, errorAt, fieldOf, plainValue, textOf } from '@kubelab/chaos-engine/scenario';
+import { readChoice, errorAt, fieldOf, toPlainValue, textOf } from '@kubelab/chaos-engine/scenario';
 import { mapOf, optionalItems, stringOf } from './values.js';
 
 const durationMsMax = 3_600_000;
@@ -106,7 +106,7 @@ export function count(
   { min, max }: { min: number; max: number },
 ): Field<number | undefined> {
   return optional({ type: 'integer', minimum: min, maximum: max, description }, (node, name) => {
-    const value = plainValue(node);
+    const value = toPlainValue(node);
     if (typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max) return value;
     throw errorAt(node, `${name} must be a whole number from ${min} to ${max}`);
   });

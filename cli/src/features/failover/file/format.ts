@@ -8,8 +8,8 @@ import {
   errorAt,
   type failoverFields,
   requireItems,
-  plainValue,
-  requiredText,
+  toPlainValue,
+  requireString,
 } from '@kubelab/chaos-engine/scenario';
 import { ipFamilyChoices, proxyModes } from '@kubelab/supervisor/cluster';
 import { scalableKinds } from '@kubelab/supervisor/kinds';
@@ -206,7 +206,7 @@ export const testFormat = section({
 } satisfies Record<'title' | (typeof failoverFields)[number], unknown>);
 
 function nonEmptyText(description: string): Field<string> {
-  return { ...text(description), read: requiredText };
+  return { ...text(description), read: requireString };
 }
 
 function parsePercentage(node: YamlNode, name: string): number {
@@ -220,7 +220,7 @@ function parsePercentage(node: YamlNode, name: string): number {
 function parseFaults(_: YamlNode, name: string, suite: YamlMap): readonly SuiteFault[] {
   const faults: SuiteFault[] = [];
   for (const item of requireItems(suite, name, suiteFaults.length)) {
-    const fault = suiteFaults.find((known) => known === plainValue(item));
+    const fault = suiteFaults.find((known) => known === toPlainValue(item));
     if (fault === undefined) throw errorAt(item, `the faults of the suite are ${suiteFaults.join(', ')}`);
     if (faults.includes(fault)) throw errorAt(item, `${fault} is listed twice`);
     faults.push(fault);

@@ -1,6 +1,6 @@
 /** Reads the fields of a failover test file that describe the request of its HTTP probe. */
 import type { YamlMap } from '@kubelab/api';
-import { errorAt, plainValue } from '@kubelab/chaos-engine/scenario';
+import { errorAt, toPlainValue } from '@kubelab/chaos-engine/scenario';
 import { dictionary, list, optional, section, text } from './field-types.js';
 import { fieldError, stringOf } from './values.js';
 
@@ -27,7 +27,7 @@ export const requestFields = {
     (node, name) =>
       node.is === 'scalar'
         ? { body: stringOf(node, name), isJson: false }
-        : { body: JSON.stringify(plainValue(node)), isJson: true },
+        : { body: JSON.stringify(toPlainValue(node)), isJson: true },
   ),
   status: optional(
     {
@@ -35,7 +35,7 @@ export const requestFields = {
       type: ['integer', 'array'],
     },
     (node) => {
-      const codes = [plainValue(node)].flat();
+      const codes = [toPlainValue(node)].flat();
       if (codes.length > 0 && codes.every((code) => /^[2-5]\d\d$/.test(String(code))))
         return codes.map(Number);
       throw errorAt(node, 'status must be a code from 200 to 599, or a list of codes');

@@ -21,7 +21,7 @@ import {
   errorAt,
   fieldOf,
   toKubeObject,
-  plainValue,
+  toPlainValue,
   rejectUnknownFields,
   textOf,
 } from '@kubelab/chaos-engine/scenario';
@@ -119,12 +119,12 @@ export async function readObjects(
   if (renderer === undefined) throw new UserFileError({ file: path }, 'expected a plain manifest');
   if (type === 'input') return renderer.standardInput();
   if (type === 'kustomization') return renderer.renderKustomization(path);
-  const { release = await releaseName(disk, path), values = [], set = [] } = chart;
+  const { release = await defaultReleaseName(disk, path), values = [], set = [] } = chart;
   return renderer.renderChart({ path, release, namespace, values, set, kubernetesVersion });
 }
 
 /** Uses the chart's name, from which most charts derive the shortest names for their objects. */
-async function releaseName(disk: Disk, chart: string): Promise<string> {
+async function defaultReleaseName(disk: Disk, chart: string): Promise<string> {
   const file = join(chart, 'Chart.yaml');
   const name = chart.endsWith('.tgz')
     ? basename(chart, '.tgz').replace(/-v?\d+\..*/, '')
@@ -195,7 +195,7 @@ function withName(object: KubeObject): KubeObject {
 function createNodeFinder(text: string): (object: KubeObject) => YamlNode | undefined {
   return ({ kind, metadata }) =>
     yamlNodes(text).find((node) => {
-      const value = plainValue(node);
+      const value = toPlainValue(node);
       return valueAt(value, 'kind') === kind && valueAt(value, 'metadata', 'name') === metadata.name;
     });
 }

@@ -4,7 +4,7 @@
  */
 import { isAbsolute, join } from 'node:path';
 import type { YamlMap, YamlNode } from '@kubelab/api';
-import { errorAt, fieldOf, requireItems, plainValue, rejectUnknownFields } from '@kubelab/chaos-engine/scenario';
+import { errorAt, fieldOf, requireItems, toPlainValue, rejectUnknownFields } from '@kubelab/chaos-engine/scenario';
 import type { Disk } from '@kubelab/world';
 
 const itemsMax = 100;
@@ -31,7 +31,7 @@ export function optionalItems(map: YamlMap, field: string): readonly YamlNode[] 
 }
 
 export function stringOf(node: YamlNode, fieldName: string): string {
-  const value = plainValue(node);
+  const value = toPlainValue(node);
   if (typeof value !== 'string') throw errorAt(node, `${fieldName} must be a string; put numbers in quotes`);
   return value;
 }

@@ -61,7 +61,7 @@ function autoscalerChanges({ target, spec: { replicas } }: Change, manifests: Ma
   });
 }
 
-export function patchesOf(causes: readonly Cause[], manifests: Manifests): Patch[] {
+export function buildPatches(causes: readonly Cause[], manifests: Manifests): Patch[] {
   const patches = new Map<string, Patch>();
   for (const { target, spec, isNew = false } of causes.flatMap(({ changes }) => changes)) {
     const { kind, name, namespace } = target;
@@ -101,14 +101,14 @@ function mergePatches(first: unknown, second: unknown, field: string): unknown {
   if (!isRecord(first) || !isRecord(second)) return second;
   // A probe may have only one handler, so a new handler deletes the earlier one.
   const replacesHandler = probeHandlerNames.some((name) => second[name]);
-  const replaced = probeHandlerNames.filter((name) => replacesHandler && first[name]).map((name) => [name, null]);
+  const deletedHandlers = probeHandlerNames.filter((name) => replacesHandler && first[name]).map((name) => [name, null]);
   const fields = Object.entries(second).map(([name, value]) => [name, mergePatches(first[name], value, name)]);
-  return { ...first, ...Object.fromEntries([...replaced, ...fields]) };
+  return { ...first, ...Object.fromEntries([...deletedHandlers, ...fields]) };
 }
 
 export function applyPatches(manifests: Manifests, patches: readonly Patch[]): KubeObject[] {
   const patchByManifest = new Map(patches.map(({ target, object }) => [findManifest(manifests, target), object]));
-  const patched = manifests.objects.map((object) => {
+  const patchedObjects = manifests.objects.map((object) => {
     const patch = patchByManifest.get(object);
     if (patch === undefined) return object;
     const [version, group = 'core'] = object.apiVersion.split('/').reverse();
@@ -116,7 +116,7 @@ export function applyPatches(manifests: Manifests, patches: readonly Patch[]): K
     if (!isKubeObject(result)) throw new Error(`expected the patched ${object.kind} to be an object`);
     return result;
   });
-  return [...patched, ...patches.filter(({ isNew }) => isNew).map(({ object }) => object)];
+  return [...patchedObjects, ...patches.filter(({ isNew }) => isNew).map(({ object }) => object)];
 }
 
 /** The content of the patch's file, which begins with comments that show how to apply the patch. */

@@ -4,7 +4,7 @@ import { redactText } from '@kubelab/telemetry/redaction';
 import type { CaseResult, Fixes, Patch } from '../contract.js';
 import type { Cause } from '../diagnosis/contract.js';
 import { isSetupError } from '../session.js';
-import { applyPatches, type Manifests, patchesOf } from './patches.js';
+import { applyPatches, type Manifests, buildPatches } from './patches.js';
 
 /** One mistake can mask another, so a rerun may lead to more patches. */
 const attemptsMax = 4;
@@ -18,7 +18,7 @@ export interface TrialCluster {
 }
 
 export function suggestFixes(test: Manifests, results: readonly CaseResult[]): Fixes {
-  const patches = patchesOf(
+  const patches = buildPatches(
     results.flatMap(({ causes = [] }) => causes),
     test,
   );
@@ -34,7 +34,7 @@ export async function tryFixes(
   results: readonly CaseResult[],
   cluster: TrialCluster,
 ): Promise<Fixes> {
-  let queue = results.filter(({ causes }) => causes?.some(mayBeFixed)).map(({ id }) => id);
+  let caseIds = results.filter(({ causes }) => causes?.some(mayBeFixed)).map(({ id }) => id);
   let { patches } = suggestFixes(test, results);
   const reruns: CaseResult[] = [];
   // The reruns that revealed a problem which an earlier problem had masked.
@@ -43,14 +43,14 @@ export async function tryFixes(
     reruns.length = 0;
     cluster.progress(`reinstalling with ${patches.map(({ file }) => file).join(', ')}`);
     await cluster.install(applyPatches(test, patches));
-    for (const id of queue) {
+    for (const id of caseIds) {
       const result = await cluster.runCase(id);
       const nextPatches = suggestFixes(test, [...results, ...masked, result]).patches;
       if (!isLastAttempt && JSON.stringify(nextPatches) !== JSON.stringify(patches)) {
         masked.push(result);
         // Move the cases that have already been rerun to the end, because they are the least likely to reveal
         // another problem.
-        queue = [...queue.slice(reruns.length), ...queue.slice(0, reruns.length)];
+        caseIds = [...caseIds.slice(reruns.length), ...caseIds.slice(0, reruns.length)];
         return nextPatches;
       }
       reruns.push(result);

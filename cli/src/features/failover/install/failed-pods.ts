@@ -3,7 +3,7 @@
  * because they are deleted with the test cluster.
  */
 import { ApiError, type ContainerStatus, objectPath, type Pod, podKind } from '@kubelab/api';
-import { redactorFor, shorten } from '../client/output.js';
+import { createRedactor, shorten } from '../client/output.js';
 import type { Session } from '../session.js';
 
 const logBytesMax = 16_000;
@@ -24,7 +24,7 @@ export async function describeFailedContainer(session: Session, pods: readonly P
   for (const pod of pods.toSorted((a, b) => createdAtMs(b) - createdAtMs(a))) {
     const failedContainer = statusesOf(pod).find(exitCodeOf);
     if (failedContainer === undefined) continue;
-    const redact = await redactorFor(session.api, pod);
+    const redact = await createRedactor(session.api, pod);
     const log = await readLogLines(session, pod, failedContainer).catch((error: unknown) => {
       if (error instanceof ApiError) return [`(its log could not be read: ${error.message})`];
       throw error;

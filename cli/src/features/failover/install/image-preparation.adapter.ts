@@ -1,6 +1,6 @@
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { prepareImagesProgram } from '@kubelab/kubelet';
+import { prepareImagesProgramPath } from '@kubelab/kubelet';
 import { imageStorePath } from '@kubelab/supervisor/cluster';
 import { findIdMappings, spawnInNamespaces } from '@kubelab/supervisor/rootless';
 import { UsageError } from '@kubelab/terminal';
@@ -14,7 +14,7 @@ import { containersOf, isWorkload, podTemplateOf } from './objects.js';
  * Whether images can be prepared in advance. A cluster with an external container runtime has no kubelab
  * image store to put them in.
  */
-export const preparesImages = ({ cluster }: ImageSession['test']): boolean =>
+export const canPrepareImages = ({ cluster }: ImageSession['test']): boolean =>
   cluster.containerRuntimeEndpoint === undefined;
 
 /** Loads, pulls and unpacks a test's images while its temporary cluster starts. */
@@ -32,7 +32,7 @@ export class ImagePreparation {
    */
   async start(): Promise<void> {
     const { host, dataDirectory } = this.#session;
-    if (!preparesImages(this.#session.test)) return;
+    if (!canPrepareImages(this.#session.test)) return;
     const localImages = new LocalImages(this.#session, {
       exists: async () => true,
       use: (work) => withLocalImages(host, dataDirectory, work),
@@ -76,7 +76,7 @@ export class ImagePreparation {
     try {
       this.#unpacker = await spawnInNamespaces({
         idMappings: host.uid === 0 ? undefined : await findIdMappings(),
-        command: [host.node, prepareImagesProgram(), store, `${host.root}/images`, ...imageNames],
+        command: [host.node, prepareImagesProgramPath(), store, `${host.root}/images`, ...imageNames],
         env: host.childEnv,
         workingDirectory: host.root,
         outputPath: `${store}/prepare.log`,

@@ -18,7 +18,7 @@ export class TestImages {
   /**
    * The images that this class has pulled. A kubelet finds them in the store once its pull back-off expires.
    */
-  readonly #pulled = new Set<string>();
+  readonly #pulledImages = new Set<string>();
   readonly #store: StoreAccess;
   readonly #localImages: LocalImages;
   #isLoaded: boolean;
@@ -62,11 +62,11 @@ export class TestImages {
    * Pulls the image of a waiting container if the kubelet has failed to pull it. Rejects with UsageError if
    * its image is unavailable.
    */
-  async resolve(image: string, { reason = '', message = '' }): Promise<void> {
+  async handleWaitingState(image: string, { reason = '', message = '' }): Promise<void> {
     const name = normalizeImageName(image) ?? image;
     if (reason === 'InvalidImageName') throw new UsageError(message);
     if (reason === 'ErrImageNeverPull') throw await this.#unavailableError(name, message);
-    if (!['ErrImagePull', 'ImagePullBackOff'].includes(reason) || this.#pulled.has(name)) return;
+    if (!['ErrImagePull', 'ImagePullBackOff'].includes(reason) || this.#pulledImages.has(name)) return;
     if (!(await this.#store.exists())) throw await this.#unavailableError(name, message);
     await this.#pull(name);
   }
@@ -75,13 +75,13 @@ export class TestImages {
    * Removes the images that this test pinned in the store and that no pod uses any more. Returns the error
    * message if that fails.
    */
-  async remove(): Promise<string | undefined> {
-    if (this.#localImages.pinned.size === 0) return undefined;
+  async removePinned(): Promise<string | undefined> {
+    if (this.#localImages.pinnedImages.size === 0) return undefined;
     try {
       const { items } = await this.#session.api.for<Pod>(podKind).list();
       const used = imagesOf(items.filter(({ metadata }) => metadata.deletionTimestamp === undefined));
       const unused = (await this.#localImages.storedNames()).filter(
-        (name) => this.#localImages.pinned.has(name) && !used.has(name),
+        (name) => this.#localImages.pinnedImages.has(name) && !used.has(name),
       );
       await this.#store.use((images) => images.remove(unused));
       return undefined;
@@ -95,7 +95,7 @@ export class TestImages {
     this.#session.progress(`pulling image ${name}`);
     try {
       await this.#localImages.withProgress(`pulling image ${name}`, () => this.#pullWithLogin(name));
-      this.#pulled.add(name);
+      this.#pulledImages.add(name);
     } catch (error) {
       if (!(error instanceof UsageError || error instanceof ToolError)) throw error;
       // Strip the advice from the registry client's message, because it applies only to a long-lived cluster.
@@ -111,7 +111,7 @@ export class TestImages {
     const pin = credentials !== undefined;
     try {
       await this.#store.use((images) => images.pull(name, credentials, { pin }));
-      if (pin) this.#localImages.pinned.add(name);
+      if (pin) this.#localImages.pinnedImages.add(name);
     } catch (error) {
       if (!(error instanceof UsageError && usesWrapper(host))) throw error;
       // This command runs in a container that lacks the user's registry login, so let the host's Docker pull

@@ -17,7 +17,7 @@ export interface IngressRoute {
 
 export function ingressRoutes(objects: readonly KubeObject[]): IngressRoute[] {
   return ofKind(objects, 'Ingress').flatMap((ingress) => {
-    const route = (backend: IngressBackend | undefined, host?: string, path?: string): IngressRoute[] => {
+    const toRoutes = (backend: IngressBackend | undefined, host?: string, path?: string): IngressRoute[] => {
       if (!backend?.service) return [];
       const { name, port } = backend.service;
       return [
@@ -30,15 +30,15 @@ export function ingressRoutes(objects: readonly KubeObject[]): IngressRoute[] {
         },
       ];
     };
-    const rules = (ingress.spec?.rules ?? []).flatMap(({ host, http }) =>
-      (http?.paths ?? []).flatMap(({ backend, path }) => route(backend, host, path)),
+    const ruleRoutes = (ingress.spec?.rules ?? []).flatMap(({ host, http }) =>
+      (http?.paths ?? []).flatMap(({ backend, path }) => toRoutes(backend, host, path)),
     );
-    return [...rules, ...route(ingress.spec?.defaultBackend)];
+    return [...ruleRoutes, ...toRoutes(ingress.spec?.defaultBackend)];
   });
 }
 
 /** Finds the rule for the URL's host that has the longest matching path. */
-export function routeFor(
+export function findRoute(
   objects: readonly KubeObject[],
   { hostname, pathname }: URL,
 ): IngressRoute | undefined {

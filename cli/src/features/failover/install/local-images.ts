@@ -6,7 +6,7 @@ import { imagesOf, repositoryOf } from './image-names.js';
 import { podTemplateOf } from './objects.js';
 import { streamTool, ToolError } from './user-tools.js';
 
-const progressMs = 10_000;
+const progressIntervalMs = 10_000;
 
 /** The part of a session that exists before the cluster runs. */
 export type ImageSession = Omit<Session, 'api' | 'engine'>;
@@ -22,7 +22,7 @@ export class LocalImages {
    * The images that were pinned in the store. Kubelets never update a pinned image, so these must be removed
    * after the test, or the next test would use a stale build.
    */
-  readonly pinned = new Set<string>();
+  readonly pinnedImages = new Set<string>();
   readonly #session: ImageSession;
   readonly #store: StoreAccess;
 
@@ -83,7 +83,7 @@ export class LocalImages {
       }
       if (!hasImage) continue;
       progress(`copied image ${name} from ${engine}`);
-      this.pinned.add(name);
+      this.pinnedImages.add(name);
       return true;
     }
     return false;
@@ -92,7 +92,7 @@ export class LocalImages {
   async withProgress<T>(activity: string, work: () => Promise<T>): Promise<T> {
     const { host, signal, progress } = this.#session;
     signal.throwIfAborted();
-    const timer = host.world.timers.setInterval(() => progress(`still ${activity}`), progressMs);
+    const timer = host.world.timers.setInterval(() => progress(`still ${activity}`), progressIntervalMs);
     // The image store cannot be interrupted, so on Ctrl-C this promise rejects without waiting for `work`.
     return new Promise<T>((resolve, reject) => {
       const abandon = (): void => reject(signal.reason);

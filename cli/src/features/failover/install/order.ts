@@ -18,7 +18,7 @@ export type Phases = Readonly<Record<'first' | 'preInstall' | 'main' | 'postInst
  * Groups the objects into installation phases. Also adds the namespaces that the objects use but do not
  * define.
  */
-export function phasesOf(objects: readonly KubeObject[], namespace: string): Phases {
+export function groupIntoPhases(objects: readonly KubeObject[], namespace: string): Phases {
   const isInFirstPhase = ({ kind }: KubeObject): boolean => firstPhaseKinds.includes(kind);
   const usedNamespaces = new Set([namespace, ...objects.map(({ metadata }) => metadata.namespace || namespace)]);
   const missingNamespaces = [...usedNamespaces]

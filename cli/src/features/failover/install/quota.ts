@@ -18,11 +18,11 @@ export function probeResources(
   ranges: readonly LimitRange[],
   quotas: readonly ResourceQuota[],
 ): ProbeResources {
-  const rules = ranges.flatMap(({ spec }) => spec?.limits ?? []);
+  const limitRules = ranges.flatMap(({ spec }) => spec?.limits ?? []);
   const resources: ProbeResources = { requests: {}, limits: {} };
   for (const [name, needs] of Object.entries(probeNeeds)) {
     const boundsOf = (field: 'min' | 'max' | 'maxLimitRequestRatio'): number[] =>
-      rules.flatMap((rule) => rule[field]?.[name] ?? []).map(amountOf);
+      limitRules.flatMap((rule) => rule[field]?.[name] ?? []).map(amountOf);
     const remainingQuota = quotas.flatMap(({ status }) => {
       const [hard, used] = [status?.hard, status?.used].map((amounts) => amounts?.[`limits.${name}`]);
       return hard === undefined ? [] : [Math.max(needs.limitMin, amountOf(hard) - amountOf(used))];

@@ -10,10 +10,10 @@ import { runTool, type ToolCall, ToolError } from './user-tools.js';
  * planning and running the test use the same objects.
  */
 export function createRenderer(host: CommandHost, versionFlag?: string): Renderer {
-  const results = new Map<string, Promise<KubeObject[]>>();
+  const renderCache = new Map<string, Promise<KubeObject[]>>();
   const renderOnce = (key: string, render: () => Promise<KubeObject[]>): Promise<KubeObject[]> => {
-    const result = results.get(key) ?? render();
-    results.set(key, result);
+    const result = renderCache.get(key) ?? render();
+    renderCache.set(key, result);
     return result;
   };
   return {
@@ -22,7 +22,7 @@ export function createRenderer(host: CommandHost, versionFlag?: string): Rendere
     renderKustomization: (path) => renderOnce(path, () => renderKustomization(host, path)),
     renderChart: (chart) => {
       const toolCall = buildHelmCall(chart, versionFlag ?? chart.kubernetesVersion ?? `1.${oldestVersion.minor}`);
-      return renderOnce(JSON.stringify(toolCall), () => renderWith(host, toolCall, chart.path, 'cannot render the chart'));
+      return renderOnce(JSON.stringify(toolCall), () => renderWithTool(host, toolCall, chart.path, 'cannot render the chart'));
     },
   };
 }
@@ -48,19 +48,19 @@ async function renderKustomization(host: CommandHost, path: string): Promise<Kub
     return objectsToInstall(await buildKustomization({ context, warn: host.terminal.progress }, path), path);
   } catch (error) {
     if (!(error instanceof KubectlError)) throw error;
-    return renderWith(host, { tool: 'kustomize', parameters: [path] }, path, error.message);
+    return renderWithTool(host, { tool: 'kustomize', parameters: [path] }, path, error.message);
   }
 }
 
-async function renderWith(
+async function renderWithTool(
   host: CommandHost,
   toolCall: ToolCall,
   file: string,
-  problem: string,
+  errorPrefix: string,
 ): Promise<KubeObject[]> {
   try {
     return parseUserFile(`the rendered ${file}`, await runTool(host, toolCall), parseObjects);
   } catch (error) {
-    throw error instanceof ToolError ? new UserFileError({ file }, `${problem}; ${error.message}`) : error;
+    throw error instanceof ToolError ? new UserFileError({ file }, `${errorPrefix}; ${error.message}`) : error;
   }
 }

@@ -28,7 +28,7 @@ export async function awaitSetup(
     const waitingStates = await waitingContainers(session, obstacle);
     const transfer = waitingStates.find(({ message = '' }) => /^(Still pulling|Unpacking) image/.test(message));
     if (transfer === undefined) remainingMs -= clock.monotonicMs() - checkedAtMs;
-    for (const state of waitingStates) await images.resolve(state.image, state);
+    for (const state of waitingStates) await images.handleWaitingState(state.image, state);
     checkedAtMs = clock.monotonicMs();
     if (remainingMs <= 0) throw notReadyError(obstacle);
     return transfer?.message ?? obstacle;

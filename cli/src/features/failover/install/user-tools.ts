@@ -24,7 +24,7 @@ export const toolCommands = {
 const notInstalledCode = 127;
 const errorLengthMax = 2_000;
 const toolMsMax = 30 * 60_000;
-const pollMs = 100;
+const pollIntervalMs = 100;
 
 export interface ToolCall {
   readonly tool: keyof typeof toolCommands;
@@ -106,9 +106,9 @@ async function* runInWrapper(host: CommandHost, folder: string, toolCall: ToolCa
   await disk.remove(join(folder, 'code'));
   for (const [index, text] of toolCall.parameters.entries()) await writeSharedFile(String(index + 1), text);
   await writeSharedFile('request', toolCall.tool);
-  for (let waitedMs = 0; !(await disk.exists(join(folder, 'code'))); waitedMs += pollMs) {
+  for (let waitedMs = 0; !(await disk.exists(join(folder, 'code'))); waitedMs += pollIntervalMs) {
     if (waitedMs >= toolMsMax) throw new ToolError(toolCall, null, 'it timed out');
-    await timers.sleep(pollMs, toolCall.signal);
+    await timers.sleep(pollIntervalMs, toolCall.signal);
   }
   const code = Number(await readUserFile(disk, join(folder, 'code')));
   if (code !== 0) {

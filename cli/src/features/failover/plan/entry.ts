@@ -5,7 +5,7 @@ import { listOf, valueAt } from '@kubelab/world/helpers';
 import { exitCodes } from '../contract.js';
 import { type IngressRoute, ingressRoutes } from '../install/ingress.js';
 import { titleOf } from '../install/objects.js';
-import { isAuxiliary, type Protocol, protocolOf } from './ports.js';
+import { isAuxiliary, type Protocol, inferProtocol } from './ports.js';
 import type { Backend } from './topology.js';
 
 export interface EntryPoint extends Backend {
@@ -76,7 +76,7 @@ function listEntryPoints(objects: readonly KubeObject[], backends: readonly Back
           route.ingress.metadata.namespace === metadata.namespace &&
           hasPort(port, route.port),
       );
-      const protocol = protocolOf(backend, port);
+      const protocol = inferProtocol(backend, port);
       return (portRoutes.length > 0 ? portRoutes : [undefined]).map((route) => ({
         port,
         protocol,
@@ -109,7 +109,7 @@ function entryPointPreferences(objects: readonly KubeObject[], backends: readonl
     // A port with an unknown protocol is ignored if its Service has a port with a known protocol.
     (entry) =>
       entry.protocol !== undefined ||
-      !entry.service.spec?.ports?.some((port) => !isAuxiliary(port) && protocolOf(entry, port)),
+      !entry.service.spec?.ports?.some((port) => !isAuxiliary(port) && inferProtocol(entry, port)),
     speaksHttp,
   ];
 }

@@ -13,7 +13,7 @@ import type { ManifestSource } from '../install/layout.js';
 import { withDefaultNamespace, isWorkload, titleOf } from '../install/objects.js';
 import { objectsWithoutCrd } from '../install/unknown-kinds.js';
 import { chooseEntry } from './entry.js';
-import { policiesFor, probeFor } from './probe.js';
+import { buildProbePolicies, buildProbe } from './probe.js';
 import { findSources } from './sources.js';
 import { findBackends, runningWorkloads, workloadsBehind } from './topology.js';
 
@@ -47,7 +47,7 @@ export async function derivePlan(context: ManifestContext, request: PlanRequest)
     throw ambiguousSourceError('the folder has several overlays', alternatives, request);
   const sources = await readSources({ ...context, namespace: request.namespace }, foundSources, request);
   const selectedSources = sources.filter((source) => !isVariant(source, sources, request.app));
-  requireDistinct(selectedSources, request);
+  requireNoConflicts(selectedSources, request);
   const manifestObjects = selectedSources.flatMap((source) => source.objects);
   for (const path of request.manifests)
     manifestObjects.push(...(await readObjects({ ...context, namespace: request.namespace }, path)));
@@ -58,21 +58,21 @@ export async function derivePlan(context: ManifestContext, request: PlanRequest)
   const entry = chooseEntry(objects, backends, request.entry);
   const workloads = workloadsBehind(entry, backends);
   const unknown = objectsWithoutCrd(objects);
-  const pathOf = (path: string): string => (path === '-' ? path : relative(request.planFolder, path) || '.');
+  const toPlanPath = (path: string): string => (path === '-' ? path : relative(request.planFolder, path) || '.');
   const settings = {
-    ...(request.values.length > 0 && { values: request.values.map(pathOf) }),
+    ...(request.values.length > 0 && { values: request.values.map(toPlanPath) }),
     ...(request.set.length > 0 && { set: request.set }),
   };
-  const policies = policiesFor(entry, objects, namespace);
+  const policies = buildProbePolicies(entry, objects, namespace);
   const plan = {
     title: entry.service.metadata.name,
     strict: true,
     ...(namespace !== 'default' && { namespace }),
     manifests: [
       ...selectedSources.map(({ type, path }) =>
-        type === 'chart' ? { chart: pathOf(path), ...settings } : pathOf(path),
+        type === 'chart' ? { chart: toPlanPath(path), ...settings } : toPlanPath(path),
       ),
-      ...request.manifests.map(pathOf),
+      ...request.manifests.map(toPlanPath),
       ...policies,
     ],
     ...(unknown.length > 0 && { skipUnknownKinds: true }),
@@ -85,14 +85,14 @@ export async function derivePlan(context: ManifestContext, request: PlanRequest)
         ].join('/'),
       ),
     ),
-    client: { ...probeFor(entry, namespace), timeout: probeTimeout },
+    client: { ...buildProbe(entry, namespace), timeout: probeTimeout },
   };
   const untested = runningWorkloads(objects).filter((workload) => !workloads.includes(workload));
   return [
     readableYaml(plan, { isOneLine: (key, value) => key !== '' && JSON.stringify(value).length < 90 }),
     formatComment('Not targeted, because no Service selects them', untested.map(titleOf)),
     formatComment('Skipped unless the cluster has their CRDs', unknown.map(titleOf)),
-    formatComment('Not installed, because they are patches or variants', [...patches, ...variants].map(pathOf)),
+    formatComment('Not installed, because they are patches or variants', [...patches, ...variants].map(toPlanPath)),
     formatComment('Added so that the probe can connect', policies.map(titleOf)),
   ].join('');
 }
@@ -135,7 +135,7 @@ function isVariant(source: Source, sources: readonly Source[], app: string): boo
  * Throws if a workload has conflicting definitions. Within one source, only the same name in the same
  * namespace is a conflict.
  */
-function requireDistinct(sources: readonly Source[], request: PlanRequest): void {
+function requireNoConflicts(sources: readonly Source[], request: PlanRequest): void {
   const workloads = sources.flatMap(({ path, objects }) =>
     objects.filter(isWorkload).map((object) => ({ path, object })),
   );

@@ -33,20 +33,20 @@ export function isAuxiliary({ name }: ServicePort): boolean {
  * Checks `appProtocol` first, then the readiness and liveness probes on the port, then port names and
  * numbers. Undefined if nothing is known.
  */
-export function protocolOf({ workloads }: Backend, port: ServicePort): Protocol | undefined {
+export function inferProtocol({ workloads }: Backend, port: ServicePort): Protocol | undefined {
   const containers = workloads.map(podTemplateOf).flatMap(containersOf);
   const targetPort = port.targetPort ?? port.port;
   const declaredPort = containers
     .flatMap(({ ports }) => ports ?? [])
     .find(({ name, containerPort }) => name === targetPort || containerPort === targetPort);
   const aliases = [targetPort, declaredPort?.name, declaredPort?.containerPort];
-  const probed = containers
+  const probeSchemes = containers
     .flatMap(({ readinessProbe, livenessProbe }) => [readinessProbe, livenessProbe])
     .flatMap((probe) => {
       if (probe?.grpc && aliases.includes(probe.grpc.port)) return ['grpc'];
       return probe?.httpGet && aliases.includes(probe.httpGet.port) ? [probe.httpGet.scheme ?? 'http'] : [];
     });
-  for (const hint of [port.appProtocol, ...probed, port.name, ...aliases, port.port]) {
+  for (const hint of [port.appProtocol, ...probeSchemes, port.name, ...aliases, port.port]) {
     const words = String(hint).toLowerCase().split(/[-/]/);
     const found = protocols.find(([pattern]) => words.some((word) => pattern.test(word)));
     if (found !== undefined) return found[1];

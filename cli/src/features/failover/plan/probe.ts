@@ -12,7 +12,7 @@ const clientLabels = { [clientKey]: 'true' };
 const ingressLabels = { 'app.kubernetes.io/name': 'kubelab-ingress' };
 
 /** By default, the probe bypasses the Ingress, because kubelab's controller ignores Ingress annotations. */
-export function probeFor(entry: EntryPoint, namespace: string): Record<string, unknown> {
+export function buildProbe(entry: EntryPoint, namespace: string): Record<string, unknown> {
   const { metadata } = entry.service;
   const name = metadata.namespace === namespace ? metadata.name : `${metadata.name}.${metadata.namespace}`;
   const address = `${name}:${portOf(entry)}`;
@@ -53,7 +53,7 @@ function pathOf({ route, usesIngress }: EntryPoint): string {
  * A NetworkPolicy isolates the pods that it selects, so the added policies select only pods that are already
  * isolated.
  */
-export function policiesFor(
+export function buildProbePolicies(
   entry: EntryPoint,
   objects: readonly KubeObject[],
   namespace: string,
@@ -73,16 +73,16 @@ export function policiesFor(
   const policies = entry.workloads
     .filter((workload) => isIsolated('Ingress', workload.metadata.namespace, podLabelsOf(workload)))
     .map((workload) =>
-      policy(
+      buildPolicy(
         { name: `kubelab-client-to-${workload.metadata.name}`, namespace: workload.metadata.namespace },
         { podSelector: { matchLabels: podLabelsOf(workload) }, ingress: [{ from }] },
       ),
     );
   if (!isIsolated('Egress', namespace, clientLabels)) return policies;
   const egressSpec = { podSelector: { matchLabels: clientLabels }, policyTypes: ['Egress'], egress: [{}] };
-  return [...policies, policy({ name: 'kubelab-client' }, egressSpec)];
+  return [...policies, buildPolicy({ name: 'kubelab-client' }, egressSpec)];
 }
 
-function policy(metadata: NetworkPolicy['metadata'], spec: NetworkPolicy['spec']): NetworkPolicy {
+function buildPolicy(metadata: NetworkPolicy['metadata'], spec: NetworkPolicy['spec']): NetworkPolicy {
   return { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata, spec };
 }

@@ -42,7 +42,7 @@ export async function findSources(disk: Disk, path: string): Promise<Sources> {
   const sources: ManifestSource[] = [];
   const patches: string[] = [];
   for (const source of foundSources.filter(({ path }) => !allIncludedPaths.includes(path))) {
-    sources.push(...(source.type === 'folder' ? await plainSources(disk, source, patches) : [source]));
+    sources.push(...(source.type === 'folder' ? await findPlainSources(disk, source, patches) : [source]));
   }
   const basesOf = (overlay: string): string[] =>
     (includesByFolder.get(overlay) ?? []).filter((base) => !includesByFolder.get(base)?.includes(base));
@@ -99,7 +99,7 @@ async function readIncludedPaths(disk: Disk, folder: string): Promise<string[]> 
  * Returns the folder as one source, or its complete manifests one by one if some files are patches. Appends
  * the patch files to `patches`.
  */
-async function plainSources(
+async function findPlainSources(
   disk: Disk,
   folder: ManifestSource,
   patches: string[],

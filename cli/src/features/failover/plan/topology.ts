@@ -50,21 +50,21 @@ export function findBackends(objects: readonly KubeObject[]): Backend[] {
  * Service.
  */
 export function workloadsBehind(entry: Backend, backends: readonly Backend[]): KubeObject[] {
-  const reached = new Set(entry.workloads);
-  for (const caller of reached) {
+  const reachedWorkloads = new Set(entry.workloads);
+  for (const caller of reachedWorkloads) {
     const dependencies = backends.filter(({ callers }) => callers.includes(caller));
-    for (const workload of dependencies.flatMap(({ workloads }) => workloads)) reached.add(workload);
+    for (const workload of dependencies.flatMap(({ workloads }) => workloads)) reachedWorkloads.add(workload);
   }
-  return [...new Set([...reached, ...backends.flatMap(({ workloads }) => workloads)])];
+  return [...new Set([...reachedWorkloads, ...backends.flatMap(({ workloads }) => workloads)])];
 }
 
 function mentionedHosts(workload: KubeObject, objects: readonly KubeObject[]): Set<string> {
   const template = podTemplateOf(workload);
   const containers = containersOf(template);
-  const references = jsonText([template.spec?.volumes, containers.map(({ env, envFrom }) => [env, envFrom])]);
+  const referencesJson = jsonText([template.spec?.volumes, containers.map(({ env, envFrom }) => [env, envFrom])]);
   const used = objects.filter(
     ({ metadata }) =>
-      metadata.namespace === workload.metadata.namespace && references.includes(`"${metadata.name}"`),
+      metadata.namespace === workload.metadata.namespace && referencesJson.includes(`"${metadata.name}"`),
   );
   const configValues = [
     ...containers.flatMap(({ command, args, env }) => [command, args, env?.map(({ value }) => value)].flat()),

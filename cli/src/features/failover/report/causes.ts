@@ -48,7 +48,7 @@ function explain(report: TestReport, group: readonly [CauseOccurrence, ...CauseO
   const rows = report.cases.map(({ id }) => id).filter((id) => group.some((item) => item.row.id === id));
   const isInOriginalRun = group.some((item) => report.cases.includes(item.row));
   const title = titleOf(cause);
-  const parts = partsOf({
+  const parts = causeSections({
     ...cause,
     symptom: rows.length > 1 ? `In ${row.id}: ${cause.symptom}` : cause.symptom,
   });
@@ -65,7 +65,7 @@ export function titleOf({ id, workload, certainty }: Cause): string {
   return `${text.charAt(0).toUpperCase()}${text.slice(1)}${certainty === 'likely' ? ' (likely)' : ''}`;
 }
 
-export function partsOf({ symptom, evidence, advice }: Cause): Explanation['parts'] {
+export function causeSections({ symptom, evidence, advice }: Cause): Explanation['parts'] {
   return [
     ['Seen', symptom],
     ['Cause', evidence],
@@ -91,9 +91,9 @@ function patchStatus(
   if (!changes.some(isApplied)) return `${files} (another cause has replaced this change)`;
   const tried = reruns.filter(({ id }) => rows.includes(id));
   if (tried.length === 0) return `${files} (not tested)`;
-  const passed = rows.filter((id) => tried.some((row) => row.id === id && row.verdict === 'passed'));
-  if (passed.length === rows.length) return `${files} (verified)`;
-  return `${files} (not verified: ${passed.length === 0 ? 'no rerun' : `only ${passed.join(', ')}`} passed)`;
+  const passedRowIds = rows.filter((id) => tried.some((row) => row.id === id && row.verdict === 'passed'));
+  if (passedRowIds.length === rows.length) return `${files} (verified)`;
+  return `${files} (not verified: ${passedRowIds.length === 0 ? 'no rerun' : `only ${passedRowIds.join(', ')}`} passed)`;
 }
 
 /** The metrics of each row that was rerun, before and after the patches. Empty without reruns. */
@@ -117,9 +117,9 @@ export function trialSummary({ cases, fixes }: TestReport): string[] {
   if (fixes.error !== undefined) return [`The test of the patches did not finish: ${fixes.error}`];
   if (fixes.reruns.length === 0)
     return ['To test the patches in a temporary cluster, use the test command with --try-fixes.'];
-  const passed = fixes.reruns.filter(({ verdict }) => verdict === 'passed').length;
+  const passedCount = fixes.reruns.filter(({ verdict }) => verdict === 'passed').length;
   const failedCount = cases.filter(({ verdict }) => verdict === 'failed').length;
-  return [`Failed rows that pass with the patches: ${passed} of ${failedCount}. Your files are unchanged.`];
+  return [`Failed rows that pass with the patches: ${passedCount} of ${failedCount}. Your files are unchanged.`];
 }
 
 /** Warnings for rule violations that did not fail the row, but would with `--strict`. */

@@ -63,8 +63,8 @@ export function htmlReport(report: TestReport): string {
         ...cases.map(tableRow),
       ),
       element('p', {}, legend),
-      ...paragraphs(error === undefined ? [] : [error], 'verdict-failed'),
-      ...paragraphs(notes, 'case-note'),
+      ...renderParagraphs(error === undefined ? [] : [error], 'verdict-failed'),
+      ...renderParagraphs(notes, 'case-note'),
     ),
     ...explainCauses(report).map(explanationMarkup),
     fixesMarkup(report),
@@ -118,7 +118,7 @@ function fixesMarkup(report: TestReport): Markup | undefined {
     { class: 'story-card case' },
     element('h2', {}, 'Patches'),
     rows.length === 0 ? undefined : element('table', {}, ...rows),
-    ...paragraphs(trialSummary(report)),
+    ...renderParagraphs(trialSummary(report)),
     ...patches.map((patch) => renderCollapsible(patch.file, element('pre', {}, patchText(patch)))),
   );
 }
@@ -140,13 +140,13 @@ function caseMarkup(result: CaseResult): Markup {
     'section',
     { class: 'story-card case', id },
     element('h2', {}, `${id}: `, element('span', { class: `verdict-${verdict}` }, cellsOf(result).at(-1))),
-    ...paragraphs(faults.map(({ text }) => text)),
-    ...paragraphs(failures, 'verdict-failed'),
-    ...paragraphs(causes.map(titleOf)),
-    ...paragraphs(strictWarnings(result), 'case-note'),
+    ...renderParagraphs(faults.map(({ text }) => text)),
+    ...renderParagraphs(failures, 'verdict-failed'),
+    ...renderParagraphs(causes.map(titleOf)),
+    ...renderParagraphs(strictWarnings(result), 'case-note'),
     chartMarkup(result),
-    ...paragraphs([...detailsOf(result), ...(limits === '' ? [] : [`Limits: ${limits}`])]),
-    ...paragraphs(notes, 'case-note'),
+    ...renderParagraphs([...detailsOf(result), ...(limits === '' ? [] : [`Limits: ${limits}`])]),
+    ...renderParagraphs(notes, 'case-note'),
     evidence === undefined ? undefined : evidenceLinks(evidence),
     element('p', {}, 'Rerun: ', element('code', {}, rerun)),
     output.length === 0
@@ -183,6 +183,6 @@ function renderCollapsible(summary: string, content: Markup): Markup {
   return element('details', {}, element('summary', {}, summary), content);
 }
 
-function paragraphs(texts: readonly string[], className?: string): Markup[] {
+function renderParagraphs(texts: readonly string[], className?: string): Markup[] {
   return texts.map((text) => element('p', { class: className }, text));
 }

@@ -1,6 +1,6 @@
 import { element, htmlOf, type Markup } from '@kubelab/history/incident-markup';
 import type { CaseResult, TestReport } from '../contract.js';
-import { partsOf, strictWarnings, titleOf } from './causes.js';
+import { causeSections, strictWarnings, titleOf } from './causes.js';
 import { cellsOf, countVerdicts, detailsOf, headings } from './summary.js';
 
 /** XML 1.0 cannot hold these characters, not even as character references. */
@@ -35,7 +35,7 @@ function testCase(report: TestReport, result: CaseResult): Markup {
   const { id, verdict, failures, notes, output, rerun, causes = [] } = result;
   const explanations = causes.flatMap((cause) => [
     titleOf(cause),
-    ...partsOf(cause).map((part) => `  ${part.join(': ')}`),
+    ...causeSections(cause).map((part) => `  ${part.join(': ')}`),
   ]);
   const cells = cellsOf(result).map((cell, index) => `${headings[index]}: ${cell}`);
   return element(

@@ -21,10 +21,10 @@ export const legend =
 
 export function cellsOf(row: CaseResult): string[] {
   const { id, figures, replicas } = row;
-  const result = verdictText(row);
+  const verdictCell = verdictText(row);
   const total = replicas.reduce((sum, workload) => sum + workload.total, 0);
   const tested = total === 0 ? '-' : `${replicas.flatMap((workload) => workload.tested).length} of ${total}`;
-  if (figures === null) return [id, tested, '-', '-', '-', '-', '-', result];
+  if (figures === null) return [id, tested, '-', '-', '-', '-', '-', verdictCell];
   const { succeeded, errorRate, latencyP99Ms, recoveryMs, lostWrites, acknowledgedWrites } = figures;
   const errorCount = figures.failed + figures.unknown;
   const lostWritesCell = lostWrites === null ? 'unknown' : `${lostWrites}/${acknowledgedWrites}`;
@@ -36,7 +36,7 @@ export function cellsOf(row: CaseResult): string[] {
     latencyP99Ms === null ? '-' : humanDuration(latencyP99Ms),
     recoveryMs === null ? 'never' : humanDuration(recoveryMs),
     acknowledgedWrites === 0 ? '-' : lostWritesCell,
-    result,
+    verdictCell,
   ];
 }
 

@@ -14,7 +14,7 @@ import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { UsageError } from '@kubelab/terminal';
 import { clientKey } from '../contract.js';
 import { builtInKind } from '../file/manifests.js';
-import { hasFinished, isReady, jobObstacle, kindInfo, podState, rolloutObstacle } from '../readiness.js';
+import { hasFinished, isReady, jobObstacle, kindInfo, describePodState, rolloutObstacle } from '../readiness.js';
 import type { Session } from '../session.js';
 
 const workloadKinds = ['Deployment', 'StatefulSet', 'DaemonSet', 'Job'];
@@ -25,7 +25,7 @@ export function readWorkload({ api }: Session, name: ObjectName): Promise<Deploy
 }
 
 /** Returns the pods that the workload owns. Its selector may also match the pods of other workloads. */
-export async function podsOf({ api }: Session, workload: Deployment, target?: string): Promise<Pod[]> {
+export async function listOwnedPods({ api }: Session, workload: Deployment, target?: string): Promise<Pod[]> {
   const { namespace } = workload.metadata;
   const selector = labelSelectorText(workload.spec?.selector ?? {});
   const labelSelector = [selector, target, `!${clientKey}`].filter(Boolean).join(',');
@@ -50,7 +50,7 @@ export function workloadText({ kind, name }: ObjectName): string {
 
 export async function workloadPods(session: Session, name: ObjectName, target?: string): Promise<Pod[]> {
   const workload = await readWorkload(session, name).catch(ignoreNotFound);
-  return workload === undefined ? [] : podsOf(session, workload, target);
+  return workload === undefined ? [] : listOwnedPods(session, workload, target);
 }
 
 /** The pods of the workloads under test, and of all other workloads in the manifests. */
@@ -87,15 +87,15 @@ async function workloadObstacle(session: Session, name: ObjectName): Promise<str
   // and `SetupJobs` has already checked each Job's result.
   if (workload === undefined) return session.test.workloads.includes(name) ? 'it does not exist' : undefined;
   if (name.kind.kind === 'Job') return jobObstacle(workload);
-  const pods = await podsOf(session, workload);
+  const pods = await listOwnedPods(session, workload);
   const pod = pods.find((item) => !isReady(item) || item.metadata.deletionTimestamp !== undefined);
   const replicaFailure = workload.status?.conditions?.find(({ type }) => type === 'ReplicaFailure')?.message;
   return pod === undefined
     ? (replicaFailure ?? rolloutObstacle(workload))
-    : `pod ${pod.metadata.name}: ${podState(pod)}`;
+    : `pod ${pod.metadata.name}: ${describePodState(pod)}`;
 }
 
-export async function readyNodes({ api }: Session): Promise<Node[]> {
+export async function listReadyNodes({ api }: Session): Promise<Node[]> {
   return (await api.for<Node>(nodeKind).list()).items.filter(isReady);
 }
 
@@ -105,14 +105,14 @@ export async function refetchPod({ api }: Session, { metadata }: Pod): Promise<P
   return pod?.metadata.uid === metadata.uid ? pod : undefined;
 }
 
-export function restartsOf({ status }: Pod): number {
+export function restartCountOf({ status }: Pod): number {
   return (status?.containerStatuses ?? []).reduce((sum, { restartCount }) => sum + restartCount, 0);
 }
 
 /** Also true if the pod was replaced. */
 export async function hasRestarted(session: Session, pod: Pod): Promise<boolean> {
   const current = await refetchPod(session, pod);
-  return current === undefined || restartsOf(current) > restartsOf(pod);
+  return current === undefined || restartCountOf(current) > restartCountOf(pod);
 }
 
 /**
@@ -127,7 +127,7 @@ export async function chooseClientNode(session: Session, isAtRisk: (node: string
     if (isAtRisk(name)) return pods.length + 1;
     return labels?.[clientKey] === undefined ? countPodsOnNode(pods, name) : -1;
   };
-  const [node] = (await readyNodes(session))
+  const [node] = (await listReadyNodes(session))
     .filter(({ metadata: { name } }) =>
       requestedNode === undefined ? !name.startsWith('hollow-') : name === requestedNode,
     )

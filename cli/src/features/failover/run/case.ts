@@ -4,7 +4,7 @@ import { redactText } from '@kubelab/telemetry/redaction';
 import { EvidenceFeed, findService } from '../client/evidence.js';
 import { effectiveLimits, unmetLimits } from '../client/limits.js';
 import { type Gap, findGaps, healthyMs, computeClientMetrics, timelineOf } from '../client/metrics.js';
-import { excerptOf, type Redact, redactLines, redactorFor, shorten } from '../client/output.js';
+import { excerptOf, type Redact, redactLines, createRedactor, shorten } from '../client/output.js';
 import { RunningClient } from '../client/running-client.js';
 import type { CaseResult, ClientMetrics, ClientSpec, TestCase } from '../contract.js';
 import { detectionNotes, judgeData, judgeOperations } from '../rules/judge.js';
@@ -80,7 +80,7 @@ export class CaseRun {
   }
 
   /** Restores the application if this case has damaged it. Returns whether another case can run. */
-  async prepareNext(installation: Installation): Promise<boolean> {
+  async prepareNextCase(installation: Installation): Promise<boolean> {
     if (this.#faultPhase === undefined) return false;
     if (this.#faultPhase.hasRecovered || this.#findings.faults.length === 0) return true;
     return restoreApplication(this.#session, installation, this.#findings);
@@ -106,7 +106,7 @@ export class CaseRun {
         : node === victim?.spec?.nodeName;
     const client = new RunningClient(this.#session, spec, await chooseClientNode(this.#session, isAtRisk));
     try {
-      const redact = await redactorFor(this.#session.api, client.pod);
+      const redact = await createRedactor(this.#session.api, client.pod);
       await client.start();
       await recordFailures(this.#findings, () => this.#runFaultPhase(client, victim));
       await recordFailures(this.#findings, () => client.stop());

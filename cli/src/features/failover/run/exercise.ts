@@ -7,7 +7,7 @@ import { rolloutCount } from '../rules/hold-time.js';
 import { disturbancesOf, isUnplannedFailure, judgeOperations, recoveryWindowMs } from '../rules/judge.js';
 import { RuleFailure } from '../rules/rule-failure.js';
 import { pollUntilClear, type Session } from '../session.js';
-import { applicationObstacle, listApplicationPods, readyNodes } from './application.js';
+import { applicationObstacle, listApplicationPods, listReadyNodes } from './application.js';
 import { recordFailures, type Findings } from './findings.js';
 import { isCrashLooping, observePods, requireListening, type ServedPorts, servedPorts } from './recovery.js';
 import { runSteps } from './steps.js';
@@ -43,7 +43,7 @@ export class FaultPhase {
     const testCase = this.#case;
     if (testCase.observationMs > 0) this.#servedPorts = await servedPorts(this.#session);
     if (testCase.name === 'steps') {
-      this.#faultedNodes = (await readyNodes(this.#session)).map(({ metadata }) => metadata.name);
+      this.#faultedNodes = (await listReadyNodes(this.#session)).map(({ metadata }) => metadata.name);
       await recordFailures(this.#findings, () => runSteps(this.#session, testCase, this.#findings));
       await this.#awaitRecovery();
     } else await this.#runRounds(testCase);
@@ -57,7 +57,7 @@ export class FaultPhase {
     const { operations } = this.#client.log;
     const targets = new Targets(session, suiteCase);
     const sparedNode = faultKinds[name] === 'node' ? this.#client.pod.spec?.nodeName : undefined;
-    const rollouts = name === 'rolling-restart' && session.test.isStrict ? rolloutCount(operations) : 0;
+    const rolloutsMin = name === 'rolling-restart' && session.test.isStrict ? rolloutCount(operations) : 0;
     let victim = await targets.chooseNext(sparedNode);
     while (victim !== undefined) {
       this.hasRecovered = false;
@@ -73,7 +73,7 @@ export class FaultPhase {
       if (findings.rollBack !== undefined) return;
       await this.#awaitRecovery();
       if (this.#hasFailed() || name === 'api-outage') return;
-      if (findings.faults.length < rollouts) continue;
+      if (findings.faults.length < rolloutsMin) continue;
       if (targets.isComplete) break;
       // A stateful replica may still be catching up after it becomes Ready, so wait before the next fault.
       if (isUnplannedFailure(period) && isStateful(victim)) await this.#observeStability();
@@ -110,7 +110,7 @@ export class FaultPhase {
       return this.#hasFailed() || isCrashLooping(session, baselinePods);
     };
     const findObstacle = async (): Promise<string | undefined> => {
-      const healthyNodes = this.#faultedNodes.length === 0 ? [] : await readyNodes(session);
+      const healthyNodes = this.#faultedNodes.length === 0 ? [] : await listReadyNodes(session);
       const notReadyNode = this.#faultedNodes.find((name) => !healthyNodes.some(({ metadata }) => metadata.name === name));
       const notReadyReason = notReadyNode ? `${notReadyNode} is not Ready` : await applicationObstacle(session);
       readySinceMs = notReadyReason === undefined ? (readySinceMs ?? this.#nowMs()) : undefined;

@@ -159,8 +159,8 @@ export function holdDurationsMs(steps: readonly Step[], stepEndTimesMs: readonly
     const expiries = executedSteps.map(
       (other, stepIndex) => (stepEndTimesMs[stepIndex] ?? 0) + (other.do === 'fault' ? (other.fault.durationMs ?? 0) : 0),
     );
-    const releasedMs = healIndex < 0 ? Math.max(...expiries) : (stepEndTimesMs[healIndex - 1] ?? 0);
-    return releasedMs - (stepEndTimesMs[index] ?? 0);
+    const releasedAtMs = healIndex < 0 ? Math.max(...expiries) : (stepEndTimesMs[healIndex - 1] ?? 0);
+    return releasedAtMs - (stepEndTimesMs[index] ?? 0);
   });
 }
 

@@ -16,7 +16,7 @@ import {
 import { nodeDetectionMs, recoveryDeadlineMs, recoveryWindowMs } from '../rules/judge.js';
 import { RuleFailure } from '../rules/rule-failure.js';
 import { pollUntilClear, type Session, uninterruptible } from '../session.js';
-import { listApplicationPods, hasRestarted, readyNodes } from './application.js';
+import { listApplicationPods, hasRestarted, listReadyNodes } from './application.js';
 import { findFaultDefect } from './findings.js';
 import type { Round } from './round.js';
 
@@ -77,7 +77,7 @@ async function waitForOutcome(
     const elapsedMs = clock.nowMs() - period.fromMs;
     if (currentRecoveryState() === 'overdue') return undefined;
     if (period.kind === 'node') {
-      const isNodeReady = (await readyNodes(session)).some(({ metadata }) => metadata.name === period.node);
+      const isNodeReady = (await listReadyNodes(session)).some(({ metadata }) => metadata.name === period.node);
       if (isNodeReady && elapsedMs > 2 * nodeDetectionMs)
         throw new RuleFailure('decided', `the control plane did not mark ${period.node} NotReady`);
       if (isNodeReady) return `Kubernetes has not noticed the failure of ${period.node} yet`;

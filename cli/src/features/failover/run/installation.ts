@@ -7,7 +7,7 @@ import { applyAll, resolveKind } from 'kubelab/for-commands';
 import { TestImages } from '../install/images.js';
 import { substituteClasses } from '../install/ingress.js';
 import { titleOf } from '../install/objects.js';
-import { isDeletedOnSuccess, phasesOf } from '../install/order.js';
+import { isDeletedOnSuccess, groupIntoPhases } from '../install/order.js';
 import { withRoomForProbe } from '../install/quota.js';
 import { awaitSetup } from '../install/setup-wait.js';
 import { requireSkippable } from '../install/unknown-kinds.js';
@@ -46,7 +46,7 @@ export class Installation {
   async install(): Promise<void> {
     const session = this.#session;
     const { test, progress, warn } = session;
-    const phases = phasesOf(test.objects, test.namespace);
+    const phases = groupIntoPhases(test.objects, test.namespace);
     const jobs = new SetupJobs(session);
     await this.images.load();
     try {
@@ -189,8 +189,8 @@ export class Installation {
     ]) {
       if ((await this.#read(reference))?.metadata.deletionTimestamp !== undefined) await this.#awaitDeletion(reference);
     }
-    const placed = { ...manifest, metadata: { ...manifest.metadata, namespace: target.namespace } };
-    const object = jobs?.track(placed) ?? placed;
+    const namespacedObject = { ...manifest, metadata: { ...manifest.metadata, namespace: target.namespace } };
+    const object = jobs?.track(namespacedObject) ?? namespacedObject;
     if ((await this.#read(target)) === undefined) {
       for (const pvc of statefulSetPvcs(object)) {
         if ((await this.#read(pvc)) === undefined) this.#createdObjects.push(pvc);

@@ -5,11 +5,11 @@ import type { ObjectName } from '@kubelab/chaos-engine/scenario';
 import type { SocketsResponse } from '@kubelab/history/sockets';
 import { UsageError } from '@kubelab/terminal';
 import { withHistory } from '../../../cluster/history-client.js';
-import { isReady, podState } from '../readiness.js';
+import { isReady, describePodState } from '../readiness.js';
 import { recoveryWindowMs } from '../rules/judge.js';
 import { RuleFailure } from '../rules/rule-failure.js';
 import { pollUntilClear, type Session } from '../session.js';
-import { listApplicationPods, restartsOf, workloadPods } from './application.js';
+import { listApplicationPods, restartCountOf, workloadPods } from './application.js';
 
 /** Ephemeral ports are ignored, because the kernel assigns different ones after each restart. */
 const ephemeralPortMin = 32_768;
@@ -111,7 +111,7 @@ export async function observePods(session: Session, durationMs: number): Promise
       );
     for (const { pod, restarts } of restartsSince(baselinePods, pods)) {
       if (pod.metadata.deletionTimestamp !== undefined || (restarts === 0 && isReady(pod))) continue;
-      const event = restarts > 0 ? 'restarted' : `stopped being ready (${podState(pod)})`;
+      const event = restarts > 0 ? 'restarted' : `stopped being ready (${describePodState(pod)})`;
       throw new RuleFailure(
         'stays-up',
         `pod ${pod.metadata.name} ${event} ${humanDuration(elapsedMs)} after the application had recovered`,
@@ -137,6 +137,6 @@ function findMissingPods(pods: readonly Pod[], expectedPods: readonly Pod[]): Po
 function restartsSince(baselinePods: readonly Pod[], pods: readonly Pod[]): { pod: Pod; restarts: number }[] {
   return pods.flatMap((pod) => {
     const baselinePod = baselinePods.find(({ metadata }) => metadata.uid === pod.metadata.uid);
-    return baselinePod === undefined ? [] : { pod, restarts: restartsOf(pod) - restartsOf(baselinePod) };
+    return baselinePod === undefined ? [] : { pod, restarts: restartCountOf(pod) - restartCountOf(baselinePod) };
   });
 }

@@ -16,7 +16,7 @@ export interface RowContext {
   readonly logs: Map<string, readonly string[]>;
   readonly evidence: EvidenceArchive;
   readonly isTemporary: boolean;
-  readonly rerun: (testCase: TestCase) => string;
+  readonly rerunCommandFor: (testCase: TestCase) => string;
 }
 
 /**
@@ -24,7 +24,7 @@ export interface RowContext {
  * case's log file and evidence folder.
  */
 export async function runRow(
-  { session, logs, evidence, isTemporary, rerun }: RowContext,
+  { session, logs, evidence, isTemporary, rerunCommandFor }: RowContext,
   testCase: TestCase,
   name = testCase.id,
 ): Promise<{ run: CaseRun; result: CaseResult }> {
@@ -36,10 +36,10 @@ export async function runRow(
     ({ verdict }) => verdict === 'failed',
   );
   if (session.test.client !== undefined) logs.set(name, run.log);
-  const plain = { ...caseResult, incidents: [], rerun: rerun(testCase) };
+  const baseResult = { ...caseResult, incidents: [], rerun: rerunCommandFor(testCase) };
   const saved = evidence.entries.get(name);
-  if (saved === undefined) return { run, result: plain };
-  const result = await withIncidents(session, plain, { isTemporary });
+  if (saved === undefined) return { run, result: baseResult };
+  const result = await withIncidents(session, baseResult, { isTemporary });
   const causes = diagnose(result, run.log, saved).map((cause) => withApplicableChanges(cause, session.test));
   return { run, result: { ...result, causes, evidence: `evidence/${name}` } };
 }
@@ -51,7 +51,7 @@ export async function runRow(
 export function trialCluster(context: RowContext, originalInstallation: Installation): TrialCluster {
   let { session } = context;
   let installation = originalInstallation;
-  let previous: CaseRun | undefined;
+  let previousRun: CaseRun | undefined;
   let installCount = 0;
   return {
     progress: session.progress,
@@ -60,7 +60,7 @@ export function trialCluster(context: RowContext, originalInstallation: Installa
       const removalError = await installation.remove();
       if (removalError !== undefined) throw new UsageError(removalError);
       installCount += 1;
-      previous = undefined;
+      previousRun = undefined;
       session = { ...session, test, progress: (text) => context.session.progress(`patched: ${text}`) };
       installation = new Installation(session);
       await context.evidence.record(session, `patched-${installCount}-setup`, () => installation.install());
@@ -68,14 +68,14 @@ export function trialCluster(context: RowContext, originalInstallation: Installa
     runCase: async (id) => {
       const testCase = session.test.cases.find((known) => known.id === id);
       if (testCase === undefined) throw new Error(`expected the test to have a row ${id}`);
-      if (previous !== undefined && !(await previous.prepareNext(installation)))
+      if (previousRun !== undefined && !(await previousRun.prepareNextCase(installation)))
         throw new UsageError('the patched application does not work');
       const { run, result } = await runRow(
         { ...context, session },
         testCase,
         `patched-${installCount}-${testCase.id}`,
       );
-      previous = run;
+      previousRun = run;
       return result;
     },
   };

@@ -36,7 +36,7 @@ export async function runSteps(
   findings: Findings,
 ): Promise<void> {
   const { engine, api, signal, host } = session;
-  let pods = await runningPods(session, []);
+  let pods = await listRunningPods(session, []);
   const initialPods = pods;
   const podsAtFaults: Pod[][] = [];
   const stepEndTimesMs: number[] = [];
@@ -69,7 +69,7 @@ export async function runSteps(
       stepEndTimesMs.push(event.atMs);
       reportStep(session, { ...event, text: withoutPatchValues(event.text, step) }, findings);
     } else if (step?.do === 'fault') {
-      pods = await runningPods(session, pods);
+      pods = await listRunningPods(session, pods);
       podsAtFaults.push(pods);
     } else if (step !== undefined && isDisruptive(step)) {
       const atMs = startedMs + event.atMs;
@@ -153,7 +153,7 @@ function recordFaults(
 }
 
 /** Falls back to `lastKnownPods` while a fault keeps the API down. No pod can move in that time. */
-async function runningPods({ api }: Session, lastKnownPods: Pod[]): Promise<Pod[]> {
+async function listRunningPods({ api }: Session, lastKnownPods: Pod[]): Promise<Pod[]> {
   try {
     const { items } = await api
       .for<Pod>(podKind)

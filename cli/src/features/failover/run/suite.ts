@@ -8,7 +8,7 @@ import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { valueAt } from '@kubelab/world/helpers';
 import { callChaos } from '../../faults/engine.js';
 import { type FaultKind, type FaultPeriod, nodeFaults, type SuiteFault } from '../contract.js';
-import { hasFinished, isReady, kindInfo, podState, rollsOut } from '../readiness.js';
+import { hasFinished, isReady, kindInfo, describePodState, updatesAllPods } from '../readiness.js';
 import { recoveryWindowMs } from '../rules/judge.js';
 import { RuleFailure } from '../rules/rule-failure.js';
 import { pollUntilClear, retryWhileUnavailable, uninterruptible } from '../session.js';
@@ -16,7 +16,7 @@ import {
   applicationObstacle,
   listApplicationPods,
   hasRestarted,
-  podsOf,
+  listOwnedPods,
   readWorkload,
   refetchPod,
 } from './application.js';
@@ -42,17 +42,17 @@ export const faultKinds: Readonly<Record<SuiteFault, FaultKind>> = {
   'api-outage': 'api',
 };
 
-type Plan = [text: string, run: (round: Round) => Promise<void>];
+type FaultPlan = [text: string, run: (round: Round) => Promise<void>];
 
-function planOf({ name, victim, workloads, session, durationMs }: Omit<Round, 'period'>): Plan {
+function planFault({ name, victim, workloads, session, durationMs }: Omit<Round, 'period'>): FaultPlan {
   const podTarget = `pod/${podKey(victim.metadata)}`;
   const node = victim.spec?.nodeName ?? '';
-  const planHeldFault = (text: string, fault: { kind: string; target: string }): Plan => [
+  const planHeldFault = (text: string, fault: { kind: string; target: string }): FaultPlan => [
     session.test.isStrict ? text : `${text} for ${formatDuration(durationMs)}`,
     (round) => holdFault(round, fault),
   ];
-  const plans: Record<SuiteFault, Plan> = {
-    'rolling-restart': [`restart ${workloads[0].kind.kind} ${workloads[0].name}`, restart],
+  const plans: Record<SuiteFault, FaultPlan> = {
+    'rolling-restart': [`restart ${workloads[0].kind.kind} ${workloads[0].name}`, restartWorkload],
     'pod-deletion': [`delete ${podTarget}`, (round) => deletePod(round, victim)],
     crash: [`kill the containers of ${podTarget}`, (round) => killContainers(round, podTarget)],
     freeze: planHeldFault(`freeze ${podTarget}`, { kind: 'pause', target: podTarget }),
@@ -68,7 +68,7 @@ function planOf({ name, victim, workloads, session, durationMs }: Omit<Round, 'p
 export async function runSuiteFault(round: Omit<Round, 'period'>): Promise<FaultPeriod> {
   const { session, name, victim, findings } = round;
   const { clock } = session.host.world;
-  const [text, run] = planOf(round);
+  const [text, run] = planFault(round);
   const node = nodeFaults.includes(name) ? victim.spec?.nodeName : undefined;
   const affectedPods = node
     ? (await listApplicationPods(session)).filter(({ spec }) => spec?.nodeName === node)
@@ -82,13 +82,13 @@ export async function runSuiteFault(round: Omit<Round, 'period'>): Promise<Fault
   return period;
 }
 
-async function restart(round: Round): Promise<void> {
+async function restartWorkload(round: Round): Promise<void> {
   const { session, findings, period } = round;
   const [workload] = round.workloads;
   const originalWorkload = await readWorkload(session, workload);
-  const pods = await podsOf(session, originalWorkload);
+  const pods = await listOwnedPods(session, originalWorkload);
   period.pods = pods.map(({ metadata }) => podKey(metadata));
-  if (!rollsOut(originalWorkload)) {
+  if (!updatesAllPods(originalWorkload)) {
     findings.notes.push('The update strategy does not replace all pods, so they were deleted one by one.');
     for (const pod of pods.toReversed()) {
       await deletePod(round, pod);
@@ -193,7 +193,7 @@ function createStallDetector({ session }: Round, { metadata }: Pod, extraMs: num
   const { clock } = session.host.world;
   const isSettled = (pod: Pod): boolean =>
     pod.metadata.deletionTimestamp === undefined &&
-    (isReady(pod) || hasFinished(pod) || podState(pod).startsWith('Unschedulable'));
+    (isReady(pod) || hasFinished(pod) || describePodState(pod).startsWith('Unschedulable'));
   let changedAtMs = clock.monotonicMs();
   return async () => {
     if (!session.test.isStrict) return false;

@@ -25,7 +25,7 @@ interface Coverage {
   currentSelection: Selection;
   readonly tested: Set<string>;
   /** How many more candidates to hit. */
-  remaining: number;
+  remainingCount: number;
 }
 
 /**
@@ -51,7 +51,7 @@ export class Targets {
   }
 
   get isComplete(): boolean {
-    return [...this.#coverage.values()].every(({ remaining }) => remaining <= 0);
+    return [...this.#coverage.values()].every(({ remainingCount }) => remainingCount <= 0);
   }
 
   /**
@@ -61,15 +61,15 @@ export class Targets {
    */
   async chooseNext(sparedNode?: string): Promise<Pod | undefined> {
     for (const currentSelection of await this.#select()) {
-      const remaining = Math.min(this.#case.replicasMax, currentSelection.candidates.length);
+      const remainingCount = Math.min(this.#case.replicasMax, currentSelection.candidates.length);
       const previousCoverage = this.#coverage.get(currentSelection.workload) ?? {
         initialSelection: currentSelection,
         tested: new Set(),
-        remaining,
+        remainingCount,
       };
       this.#coverage.set(currentSelection.workload, { ...previousCoverage, currentSelection });
     }
-    const incompleteCoverage = [...this.#coverage.values()].filter(({ remaining }) => remaining > 0);
+    const incompleteCoverage = [...this.#coverage.values()].filter(({ remainingCount }) => remainingCount > 0);
     const untested = incompleteCoverage.flatMap(untestedPods);
     const leaseHolders = this.#session.test.isStrict ? await this.#leaseHolders() : [];
     const weight = ({ metadata, spec }: Pod): number =>
@@ -96,8 +96,8 @@ export class Targets {
     const isHit = ({ metadata }: Pod): boolean => podKeys.includes(podKey(metadata));
     for (const coverage of this.#coverage.values()) {
       const hitCount = untestedPods(coverage).filter(isHit).length;
-      coverage.remaining -= hitCount;
-      if (hitCount > 0 && isRepresentative && !isStateful(coverage)) coverage.remaining = 0;
+      coverage.remainingCount -= hitCount;
+      if (hitCount > 0 && isRepresentative && !isStateful(coverage)) coverage.remainingCount = 0;
       for (const { metadata } of coverage.currentSelection.pods.filter(isHit)) coverage.tested.add(metadata.name);
     }
   }
@@ -141,11 +141,11 @@ export class Targets {
     const { target, leader } = this.#case;
     const pods = await workloadPods(this.#session, workload);
     const matchingPods = target === undefined ? pods : await workloadPods(this.#session, workload, target);
-    const results = await Promise.all(
+    const leaderResults = await Promise.all(
       matchingPods.map((pod) => leader && runLeaderCheck(this.#session, pod, leader)),
     );
-    for (const result of results) leaderFailures.add(result);
-    return { workload, pods, candidates: matchingPods.filter((_, index) => results[index] === undefined) };
+    for (const result of leaderResults) leaderFailures.add(result);
+    return { workload, pods, candidates: matchingPods.filter((_, index) => leaderResults[index] === undefined) };
   }
 
   /**

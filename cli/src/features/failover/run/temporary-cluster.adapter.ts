@@ -11,10 +11,10 @@ import { messageOf } from '@kubelab/world/helpers';
 import type { CommandHost } from '../../../host/command-host.js';
 import { tryServiceRules } from '../../machine/nftables.js';
 import { isPortInUse } from '../../machine/port.adapter.js';
-import { requireSystem } from '../../machine/system.js';
+import { requireSupportedOs } from '../../machine/system.js';
 import { startProcessTree } from '../../test-run/process-tree.adapter.js';
 import { strictConfig } from '../cluster/config.js';
-import { requireMachine } from '../cluster/requirements.js';
+import { checkMachineRequirements } from '../cluster/requirements.js';
 import type { FailoverTest } from '../contract.js';
 import { ImagePreparation } from '../install/image-preparation.adapter.js';
 import type { Session } from '../session.js';
@@ -40,7 +40,7 @@ interface StartOptions extends Pick<Session, 'signal' | 'progress' | 'warn'> {
 export class TemporaryCluster {
   readonly #host: CommandHost;
   #folder: string | undefined;
-  #reservation: Server | undefined;
+  #portReservation: Server | undefined;
   #cache: ClusterCache | undefined;
   #images: ImagePreparation | undefined;
   /** Set once the cluster runs. */
@@ -57,8 +57,8 @@ export class TemporaryCluster {
    */
   async start(test: FailoverTest, options: StartOptions): Promise<string> {
     const { parent, cache, warn } = options;
-    requireSystem(this.#host);
-    await requireMachine(this.#host, test);
+    requireSupportedOs(this.#host);
+    await checkMachineRequirements(this.#host, test);
     const config = test.isStrict ? await this.#strictConfig(test, warn) : test.cluster;
     try {
       await mkdir(parent, { recursive: true });
@@ -95,7 +95,7 @@ export class TemporaryCluster {
     await this.#images?.stop();
     const hasStarted = await this.#host.world.disk.exists(join(dataDirectory, 'cluster.json'));
     const failure = hasStarted ? await this.#runKubelab(['down', '--wipe', '--data', dataDirectory]) : undefined;
-    this.#reservation?.close();
+    this.#portReservation?.close();
     await this.#cache?.close();
     if (failure !== undefined)
       return `${failure}; to try again, run: kubelab down --wipe --data ${shellQuote(dataDirectory)}`;
@@ -126,9 +126,9 @@ export class TemporaryCluster {
   async #reservePorts(): Promise<number> {
     for (let index = 0; index < portBlocks.count; index += 1) {
       const port = portBlocks.first + index * portBlocks.size;
-      this.#reservation = await tryListen(port + reservationOffset);
-      if (this.#reservation !== undefined && (await isBlockFree(port))) return port;
-      this.#reservation?.close();
+      this.#portReservation = await tryListen(port + reservationOffset);
+      if (this.#portReservation !== undefined && (await isBlockFree(port))) return port;
+      this.#portReservation?.close();
     }
     throw new UsageError('there are no free ports for another cluster; choose them with --port');
   }

@@ -50,7 +50,7 @@ export class TestRun {
       await requireRunning(host.world, cluster);
       await withApiClient(host.wireContext('kubelab'), cluster, (api) =>
         withEngine(host, dataDirectory, {}, (engine) =>
-          this.#runIn({ ...this.#options, dataDirectory, api, engine, warn: (text) => this.#warn(text) }),
+          this.#runWithSetup({ ...this.#options, dataDirectory, api, engine, warn: (text) => this.#warn(text) }),
         ),
       );
       return this.#buildReport(this.#results.every(({ verdict }) => verdict === 'passed') ? 'passed' : 'failed');
@@ -61,7 +61,7 @@ export class TestRun {
     }
   }
 
-  async #runIn(session: Session): Promise<void> {
+  async #runWithSetup(session: Session): Promise<void> {
     const setup = new ClusterSetup(session, this.#options);
     try {
       await this.#runCases(session, setup);
@@ -82,7 +82,7 @@ export class TestRun {
       logs,
       evidence,
       isTemporary,
-      rerun: (row) => this.#rerunCommand(row),
+      rerunCommandFor: (row) => this.#rerunCommand(row),
     };
     const installation = new Installation({ ...session, test: { ...session.test, objects } });
     if (session.test.client?.warning !== undefined) this.#warn(session.test.client.warning);
@@ -97,7 +97,7 @@ export class TestRun {
         this.#results.push(result);
         if (session.test.isStrict && !run.hasStarted && testCase === session.test.cases[0])
           throw new UsageError(result.failures.join('; '));
-        if (testCase === session.test.cases.at(-1) || !(await run.prepareNext(installation))) break;
+        if (testCase === session.test.cases.at(-1) || !(await run.prepareNextCase(installation))) break;
       }
       this.#results = await Promise.all(
         this.#results.map((result) =>
@@ -115,7 +115,7 @@ export class TestRun {
     } finally {
       if (!isTemporary) {
         session.progress('removing the objects that the test created');
-        const cleanupError = (await installation.remove()) ?? (await installation.images.remove());
+        const cleanupError = (await installation.remove()) ?? (await installation.images.removePinned());
         if (cleanupError !== undefined) this.#notes.push(`The cleanup is incomplete: ${cleanupError}`);
       }
     }

@@ -84,7 +84,7 @@ class DecisionValue extends Step {
   }
 }
 
-function resourceOf({ authorizer, group }: GroupCheck, resource: string): ResourceCheck {
+function createResourceCheck({ authorizer, group }: GroupCheck, resource: string): ResourceCheck {
   if (resource.trim() === '') throw new EvaluationError('resource must not be empty');
   return new ResourceCheck(authorizer, { group, resource, subresource: '', namespace: '', name: '' });
 }
@@ -103,49 +103,49 @@ function withFieldSelector(check: ResourceCheck, text: string): ResourceCheck {
   }
 }
 
-const prefix = 'kubernetes.authorization';
+const typePrefix = 'kubernetes.authorization';
 /** At this cost, an expression can afford two authorization checks, as in Kubernetes. */
 const checkCost = constantCost(350_000);
 
 export const authorizerLibrary: Library = [
   declare(
-    `${prefix}.Authorizer->path(string): ${prefix}.PathCheck`,
+    `${typePrefix}.Authorizer->path(string): ${typePrefix}.PathCheck`,
     (authorizer: AuthorizerValue, path: string) => new PathCheck(authorizer, path),
   ),
   declare(
-    `${prefix}.Authorizer->group(string): ${prefix}.GroupCheck`,
+    `${typePrefix}.Authorizer->group(string): ${typePrefix}.GroupCheck`,
     (authorizer: AuthorizerValue, group: string) => new GroupCheck(authorizer, group),
   ),
-  declare(`${prefix}.Authorizer->serviceAccount(string, string): ${prefix}.Authorizer`, serviceAccount),
-  declare(`${prefix}.GroupCheck->resource(string): ${prefix}.ResourceCheck`, resourceOf),
+  declare(`${typePrefix}.Authorizer->serviceAccount(string, string): ${typePrefix}.Authorizer`, serviceAccount),
+  declare(`${typePrefix}.GroupCheck->resource(string): ${typePrefix}.ResourceCheck`, createResourceCheck),
   ...(['subresource', 'namespace', 'name'] as const).map((field) =>
     declare(
-      `${prefix}.ResourceCheck->${field}(string): ${prefix}.ResourceCheck`,
+      `${typePrefix}.ResourceCheck->${field}(string): ${typePrefix}.ResourceCheck`,
       (check: ResourceCheck, text: string) => check.with({ [field]: text }),
     ),
   ),
-  declare(`${prefix}.ResourceCheck->fieldSelector(string): ${prefix}.ResourceCheck`, withFieldSelector),
+  declare(`${typePrefix}.ResourceCheck->fieldSelector(string): ${typePrefix}.ResourceCheck`, withFieldSelector),
   // No authorizer looks at label selectors.
   declare(
-    `${prefix}.ResourceCheck->labelSelector(string): ${prefix}.ResourceCheck`,
+    `${typePrefix}.ResourceCheck->labelSelector(string): ${typePrefix}.ResourceCheck`,
     (check: ResourceCheck) => check,
   ),
   declare(
-    `${prefix}.PathCheck->check(string): ${prefix}.Decision`,
+    `${typePrefix}.PathCheck->check(string): ${typePrefix}.Decision`,
     ({ authorizer, path }: PathCheck, verb: string) => new DecisionValue(authorizer.authorize(authorizer.user, { verb, path })),
     checkCost,
   ),
   declare(
-    `${prefix}.ResourceCheck->check(string): ${prefix}.Decision`,
+    `${typePrefix}.ResourceCheck->check(string): ${typePrefix}.Decision`,
     ({ authorizer, resource }: ResourceCheck, verb: string) =>
       new DecisionValue(authorizer.authorize(authorizer.user, { verb, ...resource })),
     checkCost,
   ),
-  declare(`${prefix}.Decision->allowed(): bool`, ({ decision }: DecisionValue) => decision.allowed),
-  declare(`${prefix}.Decision->reason(): string`, ({ decision }: DecisionValue) => decision.reason),
+  declare(`${typePrefix}.Decision->allowed(): bool`, ({ decision }: DecisionValue) => decision.allowed),
+  declare(`${typePrefix}.Decision->reason(): string`, ({ decision }: DecisionValue) => decision.reason),
   declare(
-    `${prefix}.Decision->errored(): bool`,
+    `${typePrefix}.Decision->errored(): bool`,
     ({ decision }: DecisionValue) => decision.error !== undefined,
   ),
-  declare(`${prefix}.Decision->error(): string`, ({ decision }: DecisionValue) => decision.error ?? ''),
+  declare(`${typePrefix}.Decision->error(): string`, ({ decision }: DecisionValue) => decision.error ?? ''),
 ];

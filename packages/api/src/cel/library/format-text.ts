@@ -79,10 +79,10 @@ const digitsMax = 100;
 /** Like toFixed, but halves are rounded to the even digit, as in Go. */
 function formatFixedPoint(value: number, precision: number): string {
   const places = Math.min(precision, digitsMax);
-  const rounded = value.toFixed(places);
+  const roundedText = value.toFixed(places);
   const [, droppedDigits = ''] = new RegExp(`\\.\\d{${places}}(.*)$`).exec(value.toFixed(digitsMax)) ?? [];
   const isHalf = /^50*$/.test(droppedDigits) && Math.abs(value) < 1e21;
-  if (!isHalf || Number(rounded.at(-1)) % 2 === 0) return rounded;
+  if (!isHalf || Number(roundedText.at(-1)) % 2 === 0) return roundedText;
   const truncatedText = value.toFixed(digitsMax).slice(0, places === 0 ? -digitsMax - 1 : places - digitsMax);
   return truncatedText;
 }

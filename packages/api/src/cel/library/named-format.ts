@@ -15,13 +15,13 @@ class NamedFormat extends Opaque {
    * length.
    */
   readonly patternSize: number;
-  readonly problems: (text: string) => readonly string[];
+  readonly validate: (text: string) => readonly string[];
 
   constructor(name: string, patternSize: number, problems: (text: string) => readonly string[]) {
     super();
     this.name = name;
     this.patternSize = patternSize;
-    this.problems = problems;
+    this.validate = problems;
   }
 
   override equals(other: Opaque): boolean {
@@ -65,8 +65,8 @@ export const namedFormatLibrary: Library = [
   }),
   declare(
     `${type}->validate(string): optional<list<string>>`,
-    ({ problems }: NamedFormat, text: string) => {
-      const messages = problems(text);
+    ({ validate }: NamedFormat, text: string) => {
+      const messages = validate(text);
       return messages.length === 0 ? Optional.none : new Optional([...messages]);
     },
     patternCost(([format = null]) => (format instanceof NamedFormat ? format.patternSize : 0)),

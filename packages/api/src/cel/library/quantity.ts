@@ -11,7 +11,7 @@ import { EvaluationError, Opaque } from '../values.js';
 
 const type = 'kubernetes.Quantity';
 const nanosPerUnit = 1_000_000_000n;
-const pattern = '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$';
+const quantityPattern = '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$';
 
 export class Quantity extends Opaque {
   override readonly typeName = type;
@@ -21,7 +21,7 @@ export class Quantity extends Opaque {
     super();
     const parsed = parseQuantity(text);
     if (parsed === undefined)
-      throw new EvaluationError(`quantities must match the regular expression '${pattern}'`);
+      throw new EvaluationError(`quantities must match the regular expression '${quantityPattern}'`);
     this.text = parsed.text;
   }
 

@@ -4,7 +4,7 @@ import { EvaluationError, Opaque } from '../values.js';
 import { succeeds } from './network.js';
 
 const type = 'kubernetes.Semver';
-const pattern =
+const semverPattern =
   /^(0|[1-9]\d*)\.(0|[1-9]\d*)\.(0|[1-9]\d*)(?:-((?:0|[1-9]\d*|\d*[A-Za-z-][\dA-Za-z-]*)(?:\.(?:0|[1-9]\d*|\d*[A-Za-z-][\dA-Za-z-]*))*))?(?:\+[\dA-Za-z-]+(?:\.[\dA-Za-z-]+)*)?$/;
 
 export class Semver extends Opaque {
@@ -14,7 +14,7 @@ export class Semver extends Opaque {
 
   constructor(text: string) {
     super();
-    const parts = pattern.exec(text);
+    const parts = semverPattern.exec(text);
     if (parts === null)
       throw new EvaluationError(`semver parse error during conversion from string: ${text}`);
     this.numbers = parts.slice(1, 4).map(BigInt);

@@ -1,5 +1,5 @@
 import { compilePattern } from '../../values/regex.js';
-import { regexFindCost, joinCost, listCost, readingCost, replaceCost, splitCost } from '../cost.js';
+import { regexFindCost, joinCost, listCost, stringScanCost, replaceCost, splitCost } from '../cost.js';
 import { declare, type Library } from '../functions.js';
 import { EvaluationError } from '../values.js';
 import { formatText } from './format-text.js';
@@ -109,7 +109,7 @@ const quote = (text: string) =>
   `"${text.replace(/[\u0007-\r\\"]/g, (letter) => escapes[letter] ?? letter)}"`;
 
 const findMatches = (text: string, pattern: string, max: number) => compilePattern(pattern).findAll(text, max);
-const linearCost = readingCost(1, true);
+const linearCost = stringScanCost(1, true);
 
 /** cel-go's strings extension (version 2), and Kubernetes' find and findAll. */
 export const textLibrary: Library = [
@@ -153,9 +153,9 @@ export const textLibrary: Library = [
   declare(
     'string->format(list<dyn>): string',
     (text: string, values: never[]) => checkLength(formatText(text, values)),
-    readingCost(),
+    stringScanCost(),
   ),
-  declare('strings.quote(string): string', quote, readingCost()),
+  declare('strings.quote(string): string', quote, stringScanCost()),
   declare(
     'string->find(string): string',
     (text: string, pattern: string) => findMatches(text, pattern, 1)[0] ?? '',

@@ -1,4 +1,4 @@
-import { readingCost } from '../cost.js';
+import { stringScanCost } from '../cost.js';
 import { declare, type Library } from '../functions.js';
 import { EntryMap, EvaluationError, Opaque } from '../values.js';
 import { succeeds } from './network.js';
@@ -56,7 +56,7 @@ function queryOf({ url, text }: Url): EntryMap {
 
 /** Kubernetes' CEL library for URLs, such as `url(self.address).getHost()`. */
 export const urlLibrary: Library = [
-  declare(`url(string): ${type}`, (text: string) => new Url(text), readingCost()),
+  declare(`url(string): ${type}`, (text: string) => new Url(text), stringScanCost()),
   declare('isURL(string): bool', (text: string) => succeeds(() => new Url(text))),
   declare(`${type}->getScheme(): string`, ({ url }: Url) => url?.protocol.slice(0, -1) ?? ''),
   declare(`${type}->getHost(): string`, ({ host }: Url) => host),

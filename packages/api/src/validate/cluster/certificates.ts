@@ -1,5 +1,5 @@
 import type { CertificateSigningRequest } from '../../generated/types.js';
-import { pemBlocks } from '../../values/pem.js';
+import { parsePemBlocks } from '../../values/pem.js';
 import type { Validator } from '../contract.js';
 import type { Cursor } from '../cursor.js';
 import { dnsLabel, dnsSubdomain, type Format, pathSegment } from '../formats.js';
@@ -13,7 +13,7 @@ export const certificateValidator: Validator<CertificateSigningRequest> = {
   strictFinalizers: true,
   check(request) {
     const spec = request.at('spec');
-    if (pemBlocks(spec.at('request').text)[0]?.type !== 'CERTIFICATE REQUEST')
+    if (parsePemBlocks(spec.at('request').text)[0]?.type !== 'CERTIFICATE REQUEST')
       spec.at('request').invalid('PEM block type must be CERTIFICATE REQUEST');
     const [usages, seenUsages] = [spec.requireField('usages')?.items() ?? [], new Set()];
     for (const usage of usages) usage.oneOf();
@@ -43,7 +43,7 @@ export const certificateValidator: Validator<CertificateSigningRequest> = {
 };
 
 function certificateChainError(base64Pem: string): string | undefined {
-  const blocks = pemBlocks(base64Pem);
+  const blocks = parsePemBlocks(base64Pem);
   for (const { type, hasHeaders } of blocks) {
     if (type !== 'CERTIFICATE') return `only CERTIFICATE PEM blocks are allowed, found "${type}"`;
     if (hasHeaders) return 'no PEM block headers are permitted';

@@ -16,11 +16,11 @@ const systemPriorities = new Map([
 
 export const priorityClassValidator: Validator<PriorityClass> = {
   strictFinalizers: true,
-  check(priority, old) {
-    const [name, value] = [priority.at('metadata').at('name'), priority.at('value')];
+  check(priorityClass, old) {
+    const [name, value] = [priorityClass.at('metadata').at('name'), priorityClass.at('value')];
     if (old !== undefined) {
       if (value.value !== old.value) value.forbidden('may not be changed in an update.');
-      priority.at('preemptionPolicy').immutable(old.preemptionPolicy);
+      priorityClass.at('preemptionPolicy').immutable(old.preemptionPolicy);
       return;
     }
     const systemPriority = systemPriorities.get(name.text);
@@ -35,21 +35,21 @@ export const priorityClassValidator: Validator<PriorityClass> = {
       reportReservedName(`${name.text} is not a known system priority class`);
     else if (value.number !== systemPriority)
       reportReservedName(`value of ${name.text} PriorityClass must be ${systemPriority}`);
-    else if (priority.fields.globalDefault)
+    else if (priorityClass.fields.globalDefault)
       reportReservedName(`globalDefault of ${name.text} PriorityClass must be false`);
-    priority.requireField('preemptionPolicy')?.oneOf(preemptionPolicies);
+    priorityClass.requireField('preemptionPolicy')?.oneOf(preemptionPolicies);
   },
 };
 
 export const runtimeClassValidator: Validator<RuntimeClass> = {
-  check(runtime, old) {
-    runtime.at('handler').checkFormat(dnsLabel);
-    checkOverhead(runtime.at('overhead').at('podFixed').reportedAt('overhead'));
-    checkLabels(runtime.at('scheduling').at('nodeSelector'));
-    const [tolerations, seenTolerations] = [runtime.at('scheduling').at('tolerations'), new Set()];
+  check(runtimeClass, old) {
+    runtimeClass.at('handler').checkFormat(dnsLabel);
+    checkOverhead(runtimeClass.at('overhead').at('podFixed').reportedAt('overhead'));
+    checkLabels(runtimeClass.at('scheduling').at('nodeSelector'));
+    const [tolerations, seenTolerations] = [runtimeClass.at('scheduling').at('tolerations'), new Set()];
     tolerations.reportedAt(tolerations, '.tolerations').items().forEach(checkToleration);
     for (const toleration of tolerations.items())
       toleration.unique(seenTolerations, canonicalKey({ ...toleration.value, tolerationSeconds: undefined }));
-    if (old !== undefined) runtime.at('handler').immutable(old.handler);
+    if (old !== undefined) runtimeClass.at('handler').immutable(old.handler);
   },
 };

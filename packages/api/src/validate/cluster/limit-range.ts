@@ -4,15 +4,15 @@ import { compareQuantities, quantityValue } from '../../values/quantity.js';
 import type { Validator } from '../contract.js';
 import type { Cursor } from '../cursor.js';
 import { qualifiedName } from '../formats.js';
-import { canOvercommit, containerResourceFormat, resourceName } from '../resources.js';
+import { canOvercommit, containerResourceFormat, resourceNameFormat } from '../resources.js';
 
 const resourceListFields = ['max', 'min', 'default', 'defaultRequest', 'maxLimitRequestRatio'] as const;
 
 export const limitRangeValidator: Validator<LimitRange> = {
   strictFinalizers: true,
-  check(range) {
+  check(limitRange) {
     const types = new Set();
-    for (const item of range.at('spec').itemsAt('limits')) {
+    for (const item of limitRange.at('spec').itemsAt('limits')) {
       const type = item.at('type');
       if (type.checkFormat(qualifiedName) && !/\/|^(Container|PersistentVolumeClaim|Pod)$/.test(type.text))
         type.invalid('must be a standard limit type or fully qualified');
@@ -33,7 +33,7 @@ function checkItem(item: Cursor<LimitRangeItem>): void {
   const { type, min, max } = item.fields;
   const resourceNames = resourceListFields.flatMap((listName) => item.at(listName).entries()).map(([name]) => name);
   for (const name of resourceNames)
-    name.checkFormat(type === 'Pod' || type === 'Container' ? containerResourceFormat : resourceName);
+    name.checkFormat(type === 'Pod' || type === 'Container' ? containerResourceFormat : resourceNameFormat);
   if (type === 'PersistentVolumeClaim' && (min?.storage ?? max?.storage) === undefined)
     item
       .reportedAt(item, '.limits')

@@ -2,7 +2,7 @@ import type { Lease, Node, NodeSpec, NodeStatus, Taint } from '../../generated/t
 import { deepEqual } from '../../json/json.js';
 import { fieldErrors } from '../../status-errors.js';
 import type { Validator } from '../contract.js';
-import { type Cursor, repeats } from '../cursor.js';
+import { type Cursor, wasSeenBefore } from '../cursor.js';
 import { qualifiedName } from '../formats.js';
 import { checkCidr, isDualStack } from '../network/addresses.js';
 import { taintEffects, taintValue } from '../pod/scheduling.js';
@@ -43,7 +43,7 @@ function checkTaints(taints: Cursor<Taint[]>): void {
     taint.at('key').checkFormat(qualifiedName);
     taint.at('value').checkFormat(taintValue);
     taint.requireField('effect')?.oneOf(taintEffects);
-    if (repeats(seenTaints, `${taint.fields.key}:${taint.fields.effect}`))
+    if (wasSeenBefore(seenTaints, `${taint.fields.key}:${taint.fields.effect}`))
       taint.duplicate(taint.printedValue, 'taints must be unique by key and effect pair');
   }
 }
@@ -55,11 +55,11 @@ function checkNodeResources(status: Cursor<NodeStatus>): void {
 }
 
 function checkPodCidrs(list: Cursor<string[]>): void {
-  const ranges = list.value ?? [];
+  const cidrs = list.value ?? [];
   const malformedIndex = list.items().map(checkCidr).indexOf(false);
-  if (ranges.length < 2) return;
+  if (cidrs.length < 2) return;
   if (malformedIndex >= 0) {
-    const cause = `invalid CIDR[${malformedIndex}]: <nil> (invalid CIDR address: ${ranges[malformedIndex]})`;
+    const cause = `invalid CIDR[${malformedIndex}]: <nil> (invalid CIDR address: ${cidrs[malformedIndex]})`;
     list.errors.push(
       fieldErrors.internal(
         list.path,
@@ -67,7 +67,7 @@ function checkPodCidrs(list: Cursor<string[]>): void {
       ),
     );
   }
-  if (!isDualStack(ranges)) list.invalid('may specify no more than one CIDR for each IP family');
+  if (!isDualStack(cidrs)) list.invalid('may specify no more than one CIDR for each IP family');
 }
 
 export const leaseValidator: Validator<Lease> = {

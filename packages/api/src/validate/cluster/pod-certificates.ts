@@ -99,13 +99,13 @@ export const podCertificateValidator: Validator<PodCertificateRequest> = {
     const status = request.at('status');
     const conditions = status.at('conditions');
     for (const [at, condition] of conditions.items().entries()) {
-      const reported = condition.reportedAt(conditions, `.[${at}]`);
-      if (!reported.at('type').oneOf(outcomeTypes)) continue;
+      const conditionCursor = condition.reportedAt(conditions, `.[${at}]`);
+      if (!conditionCursor.at('type').oneOf(outcomeTypes)) continue;
       if (at > 0)
-        reported
+        conditionCursor
           .at('type')
           .invalid('There may be at most one condition with type "Issued", "Denied", or "Failed"');
-      reported.at('status').oneOf(['True']);
+      conditionCursor.at('status').oneOf(['True']);
     }
     checkConditions(conditions);
     if (request.errors.length > 0) return;

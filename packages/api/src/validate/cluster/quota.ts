@@ -3,7 +3,7 @@ import { deepEqual } from '../../json/json.js';
 import type { Validator } from '../contract.js';
 import type { Cursor } from '../cursor.js';
 import type { StringMap } from '../metadata.js';
-import { checkAmount, isQuotaResource, resourceName } from '../resources.js';
+import { checkAmount, isQuotaResource, resourceNameFormat } from '../resources.js';
 import { invalidOperatorText } from '../selectors.js';
 
 const podResources = [
@@ -56,7 +56,7 @@ export const quotaValidator: Validator<ResourceQuota> = {
 
 function checkQuotaAmounts(amounts: Cursor<StringMap>): void {
   for (const [name, amount] of amounts.entries()) {
-    name.checkFormat(resourceName);
+    name.checkFormat(resourceNameFormat);
     if (!name.text.includes('/') && !isQuotaResource(name.text))
       name.invalid('must be a standard resource for quota');
     checkAmount(name.text, amount);

@@ -37,10 +37,10 @@ export const roleBindingValidator: Validator<RoleBinding> = {
   strictFinalizers: true,
   check(binding, old) {
     const isNamespaced = binding.fields.kind === 'RoleBinding';
-    const role = binding.at('roleRef');
-    role.at('apiGroup').oneOf([rbacGroup]);
-    role.at('kind').oneOf(isNamespaced ? ['Role', 'ClusterRole'] : ['ClusterRole']);
-    role.requireField('name')?.checkFormat(pathSegment);
+    const roleRef = binding.at('roleRef');
+    roleRef.at('apiGroup').oneOf([rbacGroup]);
+    roleRef.at('kind').oneOf(isNamespaced ? ['Role', 'ClusterRole'] : ['ClusterRole']);
+    roleRef.requireField('name')?.checkFormat(pathSegment);
     for (const subject of binding.itemsAt('subjects')) {
       const name = subject.requireField('name');
       if (subject.fields.kind === 'ServiceAccount') {
@@ -50,6 +50,6 @@ export const roleBindingValidator: Validator<RoleBinding> = {
       } else if (subject.at('kind').oneOf(['ServiceAccount', 'User', 'Group']))
         subject.at('apiGroup').oneOf([rbacGroup]);
     }
-    if (old !== undefined) role.immutable(old.roleRef, 'cannot change roleRef');
+    if (old !== undefined) roleRef.immutable(old.roleRef, 'cannot change roleRef');
   },
 };

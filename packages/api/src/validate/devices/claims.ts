@@ -13,7 +13,7 @@ import type {
   ResourceResourceClaim,
 } from '../../generated/types.js';
 import type { Validator } from '../contract.js';
-import { type Cursor, repeats } from '../cursor.js';
+import { type Cursor, wasSeenBefore } from '../cursor.js';
 import { dnsLabel, dnsSubdomain } from '../formats.js';
 import { checkConditions, checkTemplateMetadata } from '../metadata.js';
 import { checkDriverName } from '../names.js';
@@ -58,7 +58,7 @@ export const resourceClaimValidator: Validator<ResourceResourceClaim> = {
         'new entries may not be added while `deallocationRequested` or `deletionTimestamp` are set',
       );
     if (old.status?.allocation !== undefined) allocation?.immutable(old.status.allocation);
-    else if (allocation !== undefined) checkAllocation(allocation, requestNames(old.spec.devices));
+    else if (allocation !== undefined) checkAllocation(allocation, requestNamesOf(old.spec.devices));
   },
 };
 
@@ -73,7 +73,7 @@ export const claimTemplateValidator: Validator<ResourceClaimTemplate> = {
   },
 };
 
-function requestNames({ requests = [] }: DeviceClaim = {}): ReadonlySet<string> {
+function requestNamesOf({ requests = [] }: DeviceClaim = {}): ReadonlySet<string> {
   return new Set(
     requests.flatMap(({ name, firstAvailable = [] }) => [
       name,
@@ -93,7 +93,7 @@ function checkRequestNames(names: Cursor<string[]>, declaredNames: ReadonlySet<s
 }
 
 function checkDeviceClaim(claim: Cursor<DeviceClaim>): void {
-  const declaredNames = requestNames(claim.value);
+  const declaredNames = requestNamesOf(claim.value);
   checkList(claim.at('requests'), checkDeviceRequest, { key: (request) => request.at('name') });
   checkList(claim.at('constraints'), (constraint) => {
     checkRequestNames(constraint.at('requests'), declaredNames);
@@ -174,6 +174,6 @@ function checkDeviceStatuses(status: Cursor<ResourceClaimStatus>): void {
       max: 16,
       key: (address) => address,
     });
-    if (repeats(seenIds, idOf(device.fields))) device.reportedAt(device, '.deviceID').duplicate(printedDeviceId);
+    if (wasSeenBefore(seenIds, idOf(device.fields))) device.reportedAt(device, '.deviceID').duplicate(printedDeviceId);
   }
 }

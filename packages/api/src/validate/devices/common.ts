@@ -48,9 +48,9 @@ export function checkConfiguration(configuration: Cursor<DeviceClassConfiguratio
   opaqueConfig?.requireField('parameters')?.check(checkRawObject);
 }
 
-export function checkRawObject(raw: Cursor<unknown>): void {
-  if (raw.withValue(jsonText(raw.value)).maxBytes(rawBytesMax) && !isObject(raw.value))
-    raw.invalid('must be a valid JSON object', '<value omitted>');
+export function checkRawObject(rawObject: Cursor<unknown>): void {
+  if (rawObject.withValue(jsonText(rawObject.value)).maxBytes(rawBytesMax) && !isObject(rawObject.value))
+    rawObject.invalid('must be a valid JSON object', '<value omitted>');
 }
 
 export function checkPoolName(name: Cursor<string>): void {

@@ -23,13 +23,13 @@ import {
   entriesMax,
 } from './common.js';
 
-const placements = ['nodeName', 'nodeSelector', 'allNodes', 'perDeviceNodeSelection'] as const;
-const placementText =
+const nodeSelectionFields = ['nodeName', 'nodeSelector', 'allNodes', 'perDeviceNodeSelection'] as const;
+const nodeSelectionText =
   'exactly one of `nodeName`, `nodeSelector`, `allNodes`, `perDeviceNodeSelection` is required';
 const numberPattern = '(0|[1-9]\\d*)';
-const prerelease = `(${numberPattern}|\\d*[a-zA-Z-][\\da-zA-Z-]*)`;
+const prereleasePattern = `(${numberPattern}|\\d*[a-zA-Z-][\\da-zA-Z-]*)`;
 const semanticVersion = new RegExp(
-  `^${numberPattern}(\\.${numberPattern}){2}(-${prerelease}(\\.${prerelease})*)?(\\+[\\da-zA-Z-]+(\\.[\\da-zA-Z-]+)*)?$`,
+  `^${numberPattern}(\\.${numberPattern}){2}(-${prereleasePattern}(\\.${prereleasePattern})*)?(\\+[\\da-zA-Z-]+(\\.[\\da-zA-Z-]+)*)?$`,
 );
 
 export const deviceClassValidator: Validator<DeviceClass> = {
@@ -96,10 +96,10 @@ function checkNodeSelection(spec: Cursor<ResourceSliceSpec>): void {
   const terms = spec.ifSet('nodeSelector')?.at('nodeSelectorTerms');
   if (terms?.length !== 1) terms?.invalid('must have exactly one node selector term');
   if (spec.fields.allNodes === false) spec.at('allNodes').invalid('must be either unset or set to true');
-  const setFields = placements.filter((name) => spec.fields[name]).map((name) => `\`${name}\``);
-  if (setFields.length === 0) spec.required(placementText);
+  const setFields = nodeSelectionFields.filter((name) => spec.fields[name]).map((name) => `\`${name}\``);
+  if (setFields.length === 0) spec.required(nodeSelectionText);
   if (setFields.length > 1)
-    spec.invalid(`${placementText}, but multiple fields are set`, `{${setFields.join(', ')}}`);
+    spec.invalid(`${nodeSelectionText}, but multiple fields are set`, `{${setFields.join(', ')}}`);
 }
 
 function checkDevice(device: Cursor<Device>): void {

@@ -1,7 +1,7 @@
 import type { MutatingWebhook, MutatingWebhookConfiguration } from '../../generated/types.js';
 import { clientConfigErrors } from '../client-config.js';
 import type { Validator } from '../contract.js';
-import { type Cursor, repeats } from '../cursor.js';
+import { type Cursor, wasSeenBefore } from '../cursor.js';
 import { dns1035Label, dnsSubdomain, withJoinedErrors } from '../formats.js';
 import { checkSelector } from '../selectors.js';
 import { checkMatchConditions, checkRule } from './matching.js';
@@ -43,7 +43,7 @@ function checkWebhook(webhook: Cursor<MutatingWebhook>): void {
 function checkReviewVersions(versions: Cursor<string[]>): void {
   const seenVersions = new Set<string>();
   for (const version of versions.items())
-    if (repeats(seenVersions, version.text)) version.invalid('duplicate version');
+    if (wasSeenBefore(seenVersions, version.text)) version.invalid('duplicate version');
     else version.checkFormat(dns1035Label);
   if (!seenVersions.has('v1') && !seenVersions.has('v1beta1')) versions.invalid('must include at least one of v1, v1beta1');
 }

@@ -24,9 +24,9 @@ export const networkPolicyValidator: Validator<NetworkPolicy> = {
   },
 };
 
-function checkPolicyPort(range: Cursor<NetworkPolicyPort>): void {
-  const [port, endPort] = [range.ifSet('port'), range.ifSet('endPort')];
-  range.ifSet('protocol')?.oneOf(['TCP', 'UDP', 'SCTP']);
+function checkPolicyPort(policyPort: Cursor<NetworkPolicyPort>): void {
+  const [port, endPort] = [policyPort.ifSet('port'), policyPort.ifSet('endPort')];
+  policyPort.ifSet('protocol')?.oneOf(['TCP', 'UDP', 'SCTP']);
   if (typeof port?.value !== 'number')
     endPort?.invalid(`may not be specified when \`port\` is ${port ? 'non-numeric' : 'not specified'}`);
   port?.check(checkPort);

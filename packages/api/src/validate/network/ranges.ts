@@ -7,11 +7,11 @@ export const ipAddressValidator: Validator<IPAddress> = {
   nameFormat: strictIp,
   strictFinalizers: true,
   check(address, old) {
-    const parent = address.at('spec').requireField('parentRef');
-    parent?.ifSet('group')?.checkFormat(dnsSubdomain);
-    parent?.requireField('resource')?.checkFormat(pathSegment);
-    parent?.requireField('name')?.checkFormat(pathSegment);
-    parent?.ifSet('namespace')?.checkFormat(pathSegment);
+    const parentRef = address.at('spec').requireField('parentRef');
+    parentRef?.ifSet('group')?.checkFormat(dnsSubdomain);
+    parentRef?.requireField('resource')?.checkFormat(pathSegment);
+    parentRef?.requireField('name')?.checkFormat(pathSegment);
+    parentRef?.ifSet('namespace')?.checkFormat(pathSegment);
     if (old !== undefined) address.at('spec').at('parentRef').immutable(old.spec?.parentRef);
   },
 };

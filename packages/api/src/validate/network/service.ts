@@ -113,13 +113,13 @@ function checkPortNumbers(spec: Cursor<ServiceSpec>): void {
 
 function checkLoadBalancer(spec: Cursor<ServiceSpec>, annotations: Cursor<StringMap>): void {
   const isLoadBalancer = spec.fields.type === 'LoadBalancer';
-  const ranges = spec.ifSet('loadBalancerSourceRanges')?.reportedAt('spec.LoadBalancerSourceRanges');
+  const sourceRanges = spec.ifSet('loadBalancerSourceRanges')?.reportedAt('spec.LoadBalancerSourceRanges');
   const annotation = annotations.ifSet(sourceRangesKey);
-  if (!isLoadBalancer) (ranges ?? annotation)?.forbidden(loadBalancerOnlyText);
+  if (!isLoadBalancer) (sourceRanges ?? annotation)?.forbidden(loadBalancerOnlyText);
   const annotationRanges = annotation?.text.trim()
     ? annotation.text.split(',').map((text) => annotation.withValue(text))
     : [];
-  for (const range of ranges?.items() ?? annotationRanges) range.withValue(range.text.trim()).check(checkCidr);
+  for (const range of sourceRanges?.items() ?? annotationRanges) range.withValue(range.text.trim()).check(checkCidr);
   if (isLoadBalancer) spec.ifSet('loadBalancerClass')?.checkFormat(qualifiedName);
   else {
     spec.ifSet('allocateLoadBalancerNodePorts')?.forbidden(loadBalancerOnlyText);

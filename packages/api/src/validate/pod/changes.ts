@@ -11,7 +11,7 @@ import type {
 import { goDifference } from '../../go/difference.js';
 import { deepEqual, canonicalKey, getField } from '../../json/json.js';
 import type { Cursor } from '../cursor.js';
-import { requiredTerms } from './scheduling.js';
+import { requiredTermsField } from './scheduling.js';
 
 const mutableFieldsText =
   '`spec.containers[*].image`,`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`,' +
@@ -51,9 +51,9 @@ export function checkSpecChanges(spec: Cursor<PodSpec>, old: Cursor<PodSpec>): v
     checkNodeSelectionNarrowed(spec, old);
     withoutAllowedChanges.nodeSelector = nodeSelector;
     if (!deepEqual(withoutAllowedChanges.affinity?.nodeAffinity, affinity?.nodeAffinity)) {
-      const restored = { ...withoutAllowedChanges.affinity, nodeAffinity: affinity?.nodeAffinity };
+      const restoredAffinity = { ...withoutAllowedChanges.affinity, nodeAffinity: affinity?.nodeAffinity };
       withoutAllowedChanges.affinity =
-        affinity === undefined && deepEqual(restored, {}) ? undefined : restored;
+        affinity === undefined && deepEqual(restoredAffinity, {}) ? undefined : restoredAffinity;
     }
   }
   if (deepEqual(withoutAllowedChanges, old.value)) return;
@@ -83,7 +83,7 @@ function checkNodeSelectionNarrowed(spec: Cursor<PodSpec>, old: Cursor<PodSpec>)
   )
     selector.invalid('only additions to spec.nodeSelector are allowed (no mutations or deletions)');
   const termsOf = (pod: Cursor<PodSpec>) =>
-    pod.at('affinity').at('nodeAffinity').at(requiredTerms).at('nodeSelectorTerms');
+    pod.at('affinity').at('nodeAffinity').at(requiredTermsField).at('nodeSelectorTerms');
   const [terms, oldTerms] = [termsOf(spec), termsOf(old).value ?? []];
   if (oldTerms.length === 0) return;
   if (terms.length !== oldTerms.length) {
@@ -124,7 +124,7 @@ export function checkResize(spec: Cursor<PodSpec>, old: Pod): void {
   if (spec.value !== old.spec && !canNodeResize(old))
     spec.forbidden('Pod running on node without support for resize');
   const canResizeInitContainers = hasFeature(spec, 'InPlacePodVerticalScalingInitContainers');
-  const pairs = (['initContainers', 'containers'] as const).flatMap((list) =>
+  const resourceChanges = (['initContainers', 'containers'] as const).flatMap((list) =>
     spec.itemsAt(list).map((container, at) => ({
       resources: container.at('resources'),
       oldResources: old.spec?.[list]?.[at]?.resources ?? {},
@@ -133,19 +133,19 @@ export function checkResize(spec: Cursor<PodSpec>, old: Pod): void {
       list,
     })),
   );
-  const podLevel = { resources: spec.at('resources'), oldResources: old.spec?.resources ?? {} };
-  pairs.push({ ...podLevel, hasSameResizePolicy: true, isImmutable: false, list: 'containers' });
-  for (const { resources, oldResources } of pairs.filter(({ isImmutable }) => !isImmutable))
+  const podLevelChange = { resources: spec.at('resources'), oldResources: old.spec?.resources ?? {} };
+  resourceChanges.push({ ...podLevelChange, hasSameResizePolicy: true, isImmutable: false, list: 'containers' });
+  for (const { resources, oldResources } of resourceChanges.filter(({ isImmutable }) => !isImmutable))
     for (const name of ['requests', 'limits'] as const)
       if (Object.keys(oldResources[name] ?? {}).some((key) => getField(resources.fields[name], key) === undefined))
         resources.at(name).forbidden(`resource ${name} cannot be removed`);
-  const resizable = { cpu: undefined, memory: undefined };
+  const clearedCpuAndMemory = { cpu: undefined, memory: undefined };
   const nonResizableParts = ({ limits, requests, claims }: ResourceRequirements) => [
-    { ...limits, ...resizable },
-    { ...requests, ...resizable },
+    { ...limits, ...clearedCpuAndMemory },
+    { ...requests, ...clearedCpuAndMemory },
     claims,
   ];
-  for (const { resources, oldResources, isImmutable, hasSameResizePolicy, list } of pairs) {
+  for (const { resources, oldResources, isImmutable, hasSameResizePolicy, list } of resourceChanges) {
     if (isImmutable && !deepEqual(resources.fields, oldResources))
       spec.forbidden('resources for non-sidecar init containers are immutable');
     else if (!hasSameResizePolicy || !deepEqual(nonResizableParts(resources.fields), nonResizableParts(oldResources)))

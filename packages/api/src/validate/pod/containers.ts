@@ -7,7 +7,7 @@ import type {
   PodSpec,
   ResourceClaim,
 } from '../../generated/types.js';
-import { type Cursor, repeats } from '../cursor.js';
+import { type Cursor, wasSeenBefore } from '../cursor.js';
 import { dnsLabel, type Format, portName } from '../formats.js';
 import { checkPort, protocols } from '../network/addresses.js';
 import { checkRequirements } from '../resources.js';
@@ -139,7 +139,7 @@ export function checkUsedClaims(claims: Cursor<ResourceClaim[]>, podClaims: Read
       continue;
     }
     // A container may refer to a whole claim or to individual requests of it, but not to both.
-    const isRepeated = repeats(seenNames, name);
+    const isRepeated = wasSeenBefore(seenNames, name);
     if (uses.has(name) || (isRepeated && request === undefined)) claim.duplicate(name);
     else {
       claim.ifSet('request')?.checkFormat(dnsLabel);
@@ -158,13 +158,13 @@ function checkResizePolicies(policies: Cursor<ContainerResizePolicy[]>, { spec }
   for (const policy of policies.items()) {
     policy.at('resourceName').reportedAt(policy).unique(seenResources);
     const resource = policy.at('resourceName').reportedAt(policies);
-    const restart = policy.at('restartPolicy').reportedAt(policies);
+    const restartPolicy = policy.at('restartPolicy').reportedAt(policies);
     if (resource.text === '') resource.required();
     else resource.oneOf(['cpu', 'memory']);
-    if (restart.text === '') restart.required();
-    else restart.oneOf(['NotRequired', 'RestartContainer']);
-    if (spec.restartPolicy === 'Never' && restart.text !== 'NotRequired')
-      restart.invalid("must be 'NotRequired' when `restartPolicy` is 'Never'");
+    if (restartPolicy.text === '') restartPolicy.required();
+    else restartPolicy.oneOf(['NotRequired', 'RestartContainer']);
+    if (spec.restartPolicy === 'Never' && restartPolicy.text !== 'NotRequired')
+      restartPolicy.invalid("must be 'NotRequired' when `restartPolicy` is 'Never'");
   }
 }
 

@@ -1,5 +1,5 @@
 import type { Container, Volume, VolumeMount } from '../../generated/types.js';
-import { type Cursor, repeats } from '../cursor.js';
+import { type Cursor, wasSeenBefore } from '../cursor.js';
 import { descendingPath, withoutBacksteps } from '../formats.js';
 
 /** The valid volumes of a pod, by name. */
@@ -17,7 +17,7 @@ export function checkMounts(container: Cursor<Container>, volumes: Volumes): voi
     if (name.text === '') name.required();
     if (!volumes.has(name.text)) name.notFound();
     if (path.text === '') path.required();
-    if (repeats(seenPaths, path.text)) path.invalid('must be unique');
+    if (wasSeenBefore(seenPaths, path.text)) path.invalid('must be unique');
     if (deviceNames.has(name.text)) name.invalid('must not already exist in volumeDevices');
     if (devicePaths.has(path.text)) path.invalid('must not already exist as a path in volumeDevices');
     // Kubernetes omits the mount's index from the error paths of the following options.
@@ -53,12 +53,12 @@ export function checkBlockDevices(container: Cursor<Container>, volumes: Volumes
     const [name, path] = [device.at('name'), device.at('devicePath')];
     const volume = volumes.get(name.text);
     if (name.text === '') name.required();
-    else if (repeats(seenNames, name.text)) name.invalid('must be unique');
+    else if (wasSeenBefore(seenNames, name.text)) name.invalid('must be unique');
     if (volume === undefined) name.notFound();
     else if ((volume.persistentVolumeClaim ?? volume.ephemeral) === undefined)
       name.invalid('can only use volume source type of PersistentVolumeClaim or Ephemeral for block mode');
     if (path.text === '') path.required();
-    if (repeats(seenPaths, path.text)) path.invalid('must be unique');
+    if (wasSeenBefore(seenPaths, path.text)) path.invalid('must be unique');
     if (withoutBacksteps(path.text).length > 0) path.invalid("can not contain backsteps ('..')");
     if (mountPathByName.has(name.text)) name.invalid('must not already exist in volumeMounts');
     if (mountPaths.has(path.text)) path.invalid('must not already exist as a path in volumeMounts');

@@ -4,26 +4,26 @@ import type {
   Toleration,
   TopologySpreadConstraint,
 } from '../../generated/types.js';
-import { type Cursor, repeats } from '../cursor.js';
+import { type Cursor, wasSeenBefore } from '../cursor.js';
 import { anyText, dnsLabel, labelValue, qualifiedName, withJoinedErrors } from '../formats.js';
 import { checkNodeSelector, checkNodeTerm, checkSelector } from '../selectors.js';
 
-export const requiredTerms = 'requiredDuringSchedulingIgnoredDuringExecution';
-export const preferredTerms = 'preferredDuringSchedulingIgnoredDuringExecution';
+export const requiredTermsField = 'requiredDuringSchedulingIgnoredDuringExecution';
+export const preferredTermsField = 'preferredDuringSchedulingIgnoredDuringExecution';
 export const taintEffects = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
 export const taintValue = withJoinedErrors(labelValue, ';');
 const weightText = 'must be in the range 1-100';
 
 export function checkAffinity(affinity: Cursor<Affinity>): void {
   const nodeAffinity = affinity.at('nodeAffinity');
-  nodeAffinity.ifSet(requiredTerms)?.check(checkNodeSelector);
-  for (const term of nodeAffinity.itemsAt(preferredTerms)) {
+  nodeAffinity.ifSet(requiredTermsField)?.check(checkNodeSelector);
+  for (const term of nodeAffinity.itemsAt(preferredTermsField)) {
     term.at('weight').between(1, 100, weightText);
     checkNodeTerm(term.at('preference'), anyText);
   }
   for (const podAffinity of [affinity.at('podAffinity'), affinity.at('podAntiAffinity')]) {
-    podAffinity.itemsAt(requiredTerms).forEach(checkPodAffinityTerm);
-    for (const term of podAffinity.itemsAt(preferredTerms)) {
+    podAffinity.itemsAt(requiredTermsField).forEach(checkPodAffinityTerm);
+    for (const term of podAffinity.itemsAt(preferredTermsField)) {
       term.at('weight').between(1, 100, weightText);
       checkPodAffinityTerm(term.at('podAffinityTerm'));
     }
@@ -49,12 +49,12 @@ function checkLabelKeys(term: Cursor<PodAffinityTerm>): void {
     if (labelSelector === undefined)
       term.ifSet(name)?.forbidden('must not be specified when labelSelector is not set');
     else for (const key of term.itemsAt(name)) key.checkFormat(qualifiedName);
-  const positions = new Map(matchLabelKeys.map((key, at) => [key, at]));
+  const indexByKey = new Map(matchLabelKeys.map((key, at) => [key, at]));
   const selected = new Set(Object.keys(labelSelector?.matchLabels ?? {}));
   for (const { key } of labelSelector?.matchExpressions ?? [])
-    if (repeats(selected, key) && positions.has(key))
+    if (wasSeenBefore(selected, key) && indexByKey.has(key))
       term
-        .reportedAt(term, `[${positions.get(key)}]`)
+        .reportedAt(term, `[${indexByKey.get(key)}]`)
         .invalid('exists in both matchLabelKeys and labelSelector', key);
   const mismatchKeys = new Set(mismatchLabelKeys);
   for (const key of term.itemsAt('matchLabelKeys'))
@@ -62,17 +62,17 @@ function checkLabelKeys(term: Cursor<PodAffinityTerm>): void {
 }
 
 export function checkTopologySpread(list: Cursor<TopologySpreadConstraint[]>): void {
-  const pairOf = ({ fields }: Cursor<TopologySpreadConstraint>) =>
+  const constraintKeyOf = ({ fields }: Cursor<TopologySpreadConstraint>) =>
     `{${fields.topologyKey}, ${fields.whenUnsatisfiable}}`;
   const constraints = list.items();
-  const lastByKey = new Map(constraints.map((constraint) => [pairOf(constraint), constraint]));
+  const lastByKey = new Map(constraints.map((constraint) => [constraintKeyOf(constraint), constraint]));
   for (const constraint of constraints) {
     const [action, minDomains] = [constraint.at('whenUnsatisfiable'), constraint.ifSet('minDomains')];
     constraint.at('maxSkew').atLeast(1, 'must be greater than zero');
     constraint.requireField('topologyKey', 'can not be empty');
     action.oneOf(['DoNotSchedule', 'ScheduleAnyway']);
-    if (lastByKey.get(pairOf(constraint)) !== constraint)
-      constraint.reportedAt(constraint, '.{topologyKey, whenUnsatisfiable}').duplicate(pairOf(constraint));
+    if (lastByKey.get(constraintKeyOf(constraint)) !== constraint)
+      constraint.reportedAt(constraint, '.{topologyKey, whenUnsatisfiable}').duplicate(constraintKeyOf(constraint));
     minDomains?.atLeast(1, 'must be greater than zero');
     if (action.text !== 'DoNotSchedule')
       minDomains?.invalid(`can only use minDomains if whenUnsatisfiable=DoNotSchedule, not ${action.text}`);

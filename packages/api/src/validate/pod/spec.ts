@@ -12,7 +12,7 @@ import type { Cursor } from '../cursor.js';
 import { dnsLabel, dnsSubdomain, qualifiedName, searchDomain } from '../formats.js';
 import { checkLabels, checkLabelsAndAnnotations } from '../metadata.js';
 import { checkIp } from '../network/addresses.js';
-import { checkOverhead, checkRequirements, isHugePage, resourceName } from '../resources.js';
+import { checkOverhead, checkRequirements, isHugePage, resourceNameFormat } from '../resources.js';
 import { checkAnnotatedProfiles, checkPodAnnotations } from './annotations.js';
 import { allContainers, checkContainers, checkUsedClaims } from './containers.js';
 import { checkAffinity, checkTopologySpread, checkToleration } from './scheduling.js';
@@ -98,7 +98,7 @@ function checkPodResources(spec: Cursor<PodSpec>): void {
   }
   resources.ifSet('claims')?.forbidden('claims may not be set for Resources at pod-level');
   checkRequirements(resources, (name) => {
-    if (name.checkFormat(resourceName) && !isPodLevelResource(name.text))
+    if (name.checkFormat(resourceNameFormat) && !isPodLevelResource(name.text))
       name.unsupported(['cpu', 'hugepages-', 'memory']);
   });
   checkUsedClaims(resources.at('claims'), new Set(spec.fields.resourceClaims?.map(({ name }) => name)));

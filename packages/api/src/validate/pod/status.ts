@@ -37,10 +37,10 @@ function checkRestarts(status: Cursor<PodStatus>, old: Pod): void {
   const terminated =
     old.status?.containerStatuses?.filter(({ state }) => state?.terminated !== undefined) ?? [];
   if (terminated.length === 0) return;
-  const rules = [...(old.spec?.initContainers ?? []), ...(old.spec?.containers ?? [])].flatMap(
+  const restartRules = [...(old.spec?.initContainers ?? []), ...(old.spec?.containers ?? [])].flatMap(
     ({ restartPolicyRules = [] }) => restartPolicyRules,
   );
-  if (rules.some(({ action }) => action === 'RestartAllContainers')) return;
+  if (restartRules.some(({ action }) => action === 'RestartAllContainers')) return;
   const containersByName = new Map(old.spec?.containers.map((container) => [container.name, container]));
   const exitCodes = new Map(terminated.map(({ name, state }) => [name, state?.terminated?.exitCode]));
   for (const containerStatus of status.itemsAt('containerStatuses')) {
@@ -53,8 +53,8 @@ function checkRestarts(status: Cursor<PodStatus>, old: Pod): void {
       startupProbe,
     } = containersByName.get(name) ?? {};
     const mayHaveFailed = exitCodes.get(name) !== 0 || (livenessProbe ?? startupProbe) !== undefined;
-    const restarts = restartPolicy === 'Always' || (restartPolicy === 'OnFailure' && mayHaveFailed);
-    if (!restarts && restartPolicyRules === undefined)
+    const mayRestart = restartPolicy === 'Always' || (restartPolicy === 'OnFailure' && mayHaveFailed);
+    if (!mayRestart && restartPolicyRules === undefined)
       containerStatus.at('state').forbidden('may not be transitioned to non-terminated state');
   }
 }

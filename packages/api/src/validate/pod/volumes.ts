@@ -7,7 +7,7 @@ import type {
   Volume,
 } from '../../generated/types.js';
 import { checkBundleSource, checkCertificateSource } from '../cluster/pod-certificates.js';
-import { type Cursor, repeats } from '../cursor.js';
+import { type Cursor, wasSeenBefore } from '../cursor.js';
 import { descendingPath, dnsLabel, dnsSubdomain, type Format } from '../formats.js';
 import { checkTemplateMetadata } from '../metadata.js';
 import { checkDriverName } from '../names.js';
@@ -136,13 +136,13 @@ function checkKeyFile(file: Cursor<KeyToPath>): void {
 
 function checkDownwardFile(file: Cursor<DownwardAPIVolumeFile>): void {
   checkFilePath(file.at('path'));
-  const [fieldRef, resource] = [file.ifSet('fieldRef'), file.ifSet('resourceFieldRef')];
+  const [fieldRef, resourceRef] = [file.ifSet('fieldRef'), file.ifSet('resourceFieldRef')];
   if (fieldRef !== undefined) {
     checkFieldReference(fieldRef, 'file');
-    if (resource !== undefined)
+    if (resourceRef !== undefined)
       file.invalid('fieldRef and resourceFieldRef can not be specified simultaneously', 'resource');
-  } else if (resource === undefined) file.required('one of fieldRef and resourceFieldRef is required');
-  else if (resource.requireField('containerName')) checkResourceReference(resource);
+  } else if (resourceRef === undefined) file.required('one of fieldRef and resourceFieldRef is required');
+  else if (resourceRef.requireField('containerName')) checkResourceReference(resourceRef);
   file.ifSet('mode')?.check(checkMode);
 }
 
@@ -152,7 +152,7 @@ function checkProjected(projected: Cursor<ProjectedVolumeSource>): void {
   projected.ifSet('defaultMode')?.check(checkMode);
   const seenPaths = new Set<string>();
   const checkUniquePath = ({ path = '' }, printedValue = path) => {
-    if (path !== '' && repeats(seenPaths, path)) projected.invalid('conflicting duplicate paths', printedValue);
+    if (path !== '' && wasSeenBefore(seenPaths, path)) projected.invalid('conflicting duplicate paths', printedValue);
   };
   for (const source of projected.itemsAt('sources')) {
     for (const keySource of [source.ifSet('secret'), source.ifSet('configMap')]) {

@@ -12,7 +12,7 @@ import type {
 } from '../../generated/types.js';
 import { deepEqual } from '../../json/json.js';
 import type { Validator } from '../contract.js';
-import { type Cursor, repeats } from '../cursor.js';
+import { type Cursor, wasSeenBefore } from '../cursor.js';
 import { dnsSubdomain, qualifiedName } from '../formats.js';
 import { bytesOfEntries, type StringMap } from '../metadata.js';
 import { checkDriverName } from '../names.js';
@@ -81,7 +81,7 @@ function checkTopologies(terms: Cursor<TopologySelectorTerm[]>): void {
     const sorted = (expressions.value ?? [])
       .map(({ key, values }) => JSON.stringify([key, [...values].sort()]))
       .sort();
-    if (repeats(seenTerms, sorted.join()) || sorted.length === 0) expressions.duplicate('');
+    if (wasSeenBefore(seenTerms, sorted.join()) || sorted.length === 0) expressions.duplicate('');
   }
 }
 

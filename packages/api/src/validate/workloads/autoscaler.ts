@@ -48,8 +48,8 @@ function checkMetric(metric: Cursor<MetricSpec>): void {
   metric.requireField('type', 'must specify a metric source type');
   const type = metric.at('type');
   type.oneOf();
-  const present = sourceNames.filter((sourceName) => metric.fields[sourceName] !== undefined);
-  const [firstSource] = present;
+  const presentSources = sourceNames.filter((sourceName) => metric.fields[sourceName] !== undefined);
+  const [firstSource] = presentSources;
   if (firstSource === 'resource' || firstSource === 'containerResource') checkResourceMetric(metric, firstSource);
   else if (firstSource !== undefined) checkCustomMetric(metric, firstSource);
   // Kubernetes reports an unknown type twice.
@@ -57,8 +57,8 @@ function checkMetric(metric: Cursor<MetricSpec>): void {
     ? sourceNames.find((sourceName) => sourceName.toLowerCase() === type.text.toLowerCase())
     : undefined;
   if (expectedSource !== undefined) metric.requireField(expectedSource, 'must populate information for the given metric source');
-  if (present.length > 1)
-    for (const sourceName of present)
+  if (presentSources.length > 1)
+    for (const sourceName of presentSources)
       if (sourceName !== expectedSource) metric.at(sourceName).forbidden('must populate the given metric source only');
 }
 

@@ -4,7 +4,7 @@ import { matchesSelector } from '../../selectors/selectors.js';
 import type { Cursor } from '../cursor.js';
 import { regexFormat } from '../formats.js';
 
-const percentage = regexFormat(
+const percentFormat = regexFormat(
   '[0-9]+%',
   "a valid percent string must be a numeric string followed by an ending '%'",
   ['1%', '93%'],
@@ -12,7 +12,7 @@ const percentage = regexFormat(
 
 /** Checks a number of pods, or a percentage of them. */
 export function checkIntOrPercent(amount: Cursor<number | string>): void {
-  if (typeof amount.value === 'string') amount.checkFormat(percentage);
+  if (typeof amount.value === 'string') amount.checkFormat(percentFormat);
   else amount.atLeast(0);
 }
 
@@ -54,13 +54,13 @@ type Counts = Pick<ReplicaSetStatus, 'readyReplicas' | 'availableReplicas'> & { 
 export function checkReplicaCounts<T extends Counts>(
   status: Cursor<T>,
   countFields: readonly (keyof T & string)[],
-  readyName = 'readyReplicas',
+  readyFieldName = 'readyReplicas',
 ): void {
   for (const name of countFields)
     status.at(name).atMost(status.at('replicas').number, 'cannot be greater than status.replicas');
   status
     .at('availableReplicas')
-    .atMost(status.at('readyReplicas').number, `cannot be greater than ${readyName}`);
+    .atMost(status.at('readyReplicas').number, `cannot be greater than ${readyFieldName}`);
 }
 
 export function checkCollisionCount(count: Cursor<number>, oldCount: number | undefined): void {

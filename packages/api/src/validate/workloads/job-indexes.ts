@@ -28,8 +28,8 @@ function parseIndexes(text: string, completions: number): Interval[] | string {
  */
 export function checkIndexes<T>(object: Cursor<T>, name: keyof T & string, completions: number): Interval[] {
   const field = object.at(name);
-  const parsed = field.text === '' ? [] : parseIndexes(field.text, completions);
-  if (typeof parsed !== 'string') return parsed;
-  field.invalid(`error parsing ${name}: ${parsed}`);
+  const intervalsOrError = field.text === '' ? [] : parseIndexes(field.text, completions);
+  if (typeof intervalsOrError !== 'string') return intervalsOrError;
+  field.invalid(`error parsing ${name}: ${intervalsOrError}`);
   return [];
 }

@@ -104,12 +104,12 @@ function checkJobSpec(spec: Cursor<JobSpec>): void {
   else spec.ifSet('successPolicy')?.invalid(indexedText);
   spec.ifSet('podReplacementPolicy')?.oneOf(podFailurePolicy === undefined ? undefined : ['Failed']);
   checkPodTemplate(spec.at('template'));
-  const restart = spec.at('template').at('spec').at('restartPolicy');
+  const restartPolicy = spec.at('template').at('spec').at('restartPolicy');
   // `Always` is reported as missing, because it usually means that the user omitted the field and got the pod
   // default.
-  if (restart.text === 'Always') restart.required('valid values: "OnFailure", "Never"');
-  else if (restart.oneOf(['OnFailure', 'Never']) && podFailurePolicy !== undefined)
-    restart.mustEqual('Never', 'only "Never" is supported when podFailurePolicy is specified');
+  if (restartPolicy.text === 'Always') restartPolicy.required('valid values: "OnFailure", "Never"');
+  else if (restartPolicy.oneOf(['OnFailure', 'Never']) && podFailurePolicy !== undefined)
+    restartPolicy.mustEqual('Never', 'only "Never" is supported when podFailurePolicy is specified');
 }
 
 function checkIndexedJob(spec: Cursor<JobSpec>): void {

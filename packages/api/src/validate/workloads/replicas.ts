@@ -62,8 +62,8 @@ function checkStrategy(strategy: Cursor<DeploymentStrategy>): void {
     strategy.ifSet('rollingUpdate')?.forbidden("may not be specified when strategy `type` is 'Recreate'");
   else if (type !== 'RollingUpdate') strategy.unsupported(['Recreate', 'RollingUpdate']);
   else {
-    const rolling = strategy.at('rollingUpdate');
-    const [unavailable, surge] = [rolling.at('maxUnavailable'), rolling.at('maxSurge')];
+    const rollingUpdate = strategy.at('rollingUpdate');
+    const [unavailable, surge] = [rollingUpdate.at('maxUnavailable'), rollingUpdate.at('maxSurge')];
     checkIntOrPercent(unavailable);
     checkIntOrPercent(surge);
     if (amountOf(unavailable) === 0 && amountOf(surge) === 0)

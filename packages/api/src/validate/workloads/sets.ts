@@ -62,8 +62,8 @@ export const daemonSetValidator: Validator<DaemonSet> = {
   },
 };
 
-function checkDaemonRollout(rolling: Cursor<RollingUpdateDaemonSet>): void {
-  const [unavailable, surge] = [rolling.at('maxUnavailable'), rolling.at('maxSurge')];
+function checkDaemonRollout(rollingUpdate: Cursor<RollingUpdateDaemonSet>): void {
+  const [unavailable, surge] = [rollingUpdate.at('maxUnavailable'), rollingUpdate.at('maxSurge')];
   [unavailable, surge].forEach(checkIntOrPercent);
   [unavailable, surge].forEach(checkAtMost100Percent);
   if (amountOf(unavailable) !== 0 && amountOf(surge) !== 0)
@@ -107,13 +107,13 @@ export const statefulSetValidator: Validator<StatefulSet> = {
 };
 
 function checkStatefulRollout(strategy: Cursor<StatefulSetUpdateStrategy>): void {
-  const rolling = strategy.ifSet('rollingUpdate');
+  const rollingUpdate = strategy.ifSet('rollingUpdate');
   if (strategy.fields.type === 'OnDelete')
-    rolling?.invalid("only allowed for updateStrategy 'RollingUpdate'");
+    rollingUpdate?.invalid("only allowed for updateStrategy 'RollingUpdate'");
   else if (strategy.fields.type !== 'RollingUpdate')
     strategy.invalid("must be 'RollingUpdate' or 'OnDelete'");
-  else rolling?.nonNegative('partition');
-  const unavailable = rolling?.ifSet('maxUnavailable');
+  else rollingUpdate?.nonNegative('partition');
+  const unavailable = rollingUpdate?.ifSet('maxUnavailable');
   if (unavailable === undefined) return;
   checkIntOrPercent(unavailable);
   if (amountOf(unavailable) === 0) unavailable.invalid('cannot be 0');

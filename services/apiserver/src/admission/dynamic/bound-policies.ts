@@ -15,7 +15,7 @@ import type { PluginDependencies, ReviewedAttributes } from '../contract.js';
 import { Equivalents } from './equivalents.js';
 import { authorizerValues, type CelVariables } from './expressions.js';
 import { matchCriteriaOf, selectedKind } from './match.js';
-import { requestOf } from './review.js';
+import { buildAdmissionRequest } from './review.js';
 
 /** The common fields of validating and mutating policies. */
 export interface Policy extends KubeObject {
@@ -93,7 +93,7 @@ export class BoundPolicies<P extends Policy, B extends Binding> {
     const isInNamespace = kind.namespaced && namespace !== undefined;
     return {
       ...authorizerValues(this.#dependencies.authorizer, attributes, matchedKind),
-      request: fromJson(requestOf(attributes, matchedKind)),
+      request: fromJson(buildAdmissionRequest(attributes, matchedKind)),
       namespaceObject: isInNamespace ? fromJson(await this.#lookup.get(namespaceKind, '', namespace)) : null,
     };
   }
@@ -109,7 +109,7 @@ export class BoundPolicies<P extends Policy, B extends Binding> {
   /**
    * Returns the parameters for which the policy is evaluated, or the reason why they cannot be determined.
    */
-  async params(
+  async resolveParams(
     { object }: ReviewedAttributes,
     { policy, binding }: PolicyMatch<P, B>,
   ): Promise<readonly (KubeObject | null)[] | string> {

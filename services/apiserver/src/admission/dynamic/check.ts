@@ -58,7 +58,7 @@ export function checkExpressions({ kind, object, old }: Attributes): void {
   if (errors.length > 0) throw statusErrors.invalid(kind, object.metadata.name, errors);
 }
 
-const requestNames: CelDeclarations = { object: types.dyn, oldObject: types.dyn, request: requestType };
+const requestDeclarations: CelDeclarations = { object: types.dyn, oldObject: types.dyn, request: requestType };
 
 type PolicySpec = (ValidatingAdmissionPolicy | MutatingAdmissionPolicy)['spec'];
 
@@ -66,7 +66,7 @@ type PolicySpec = (ValidatingAdmissionPolicy | MutatingAdmissionPolicy)['spec'];
 function policyDeclarations(spec: PolicySpec, variables?: readonly Variable[]): CelDeclarations {
   const fields = variables?.map(({ name }) => [name, types.dyn] as const);
   return {
-    ...requestNames,
+    ...requestDeclarations,
     namespaceObject: types.dyn,
     ...(spec?.paramKind && { params: types.dyn }),
     ...(fields &&
@@ -90,7 +90,7 @@ function variableErrors(spec: PolicySpec): FieldError[] {
 
 function webhookErrors({ webhooks = [] }: WebhookConfiguration): FieldError[] {
   return webhooks.flatMap(({ matchConditions = [] }, index) =>
-    conditionErrors(webhookExpressions, matchConditions, `webhooks[${index}]`, requestNames),
+    conditionErrors(webhookExpressions, matchConditions, `webhooks[${index}]`, requestDeclarations),
   );
 }
 

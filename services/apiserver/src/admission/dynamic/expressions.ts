@@ -21,7 +21,7 @@ import type { ReviewedAttributes } from '../contract.js';
 /** Kubernetes' cost limit of an expression. */
 const costMax = 1_000_000;
 /** Maximum of compiled expressions in the cache. The least recently used one is dropped. */
-const programsMax = 1_000;
+const cachedProgramsMax = 1_000;
 
 export type CelVariables = Readonly<Record<string, Value>>;
 export type CelDeclarations = Readonly<Record<string, Type>>;
@@ -86,7 +86,7 @@ export function authorizerValues(
 export class Expressions {
   readonly #environment: CelEnvironment;
   readonly #hasPatches: boolean;
-  readonly #programs = new Map<string, CelProgram>();
+  readonly #programCache = new Map<string, CelProgram>();
 
   constructor(variableNames: readonly string[], { hasPatches = false }: Pick<EnvironmentOptions, 'hasPatches'> = {}) {
     const variables = Object.fromEntries(variableNames.map((name) => [name, types.dyn]));
@@ -133,13 +133,13 @@ export class Expressions {
   }
 
   #compile(expression: string): CelProgram {
-    const cachedProgram = this.#programs.get(expression);
-    this.#programs.delete(expression);
+    const cachedProgram = this.#programCache.get(expression);
+    this.#programCache.delete(expression);
     const program = cachedProgram ?? this.#parse(expression);
-    this.#programs.set(expression, program);
-    for (const oldest of this.#programs.keys()) {
-      if (this.#programs.size <= programsMax) break;
-      this.#programs.delete(oldest);
+    this.#programCache.set(expression, program);
+    for (const oldest of this.#programCache.keys()) {
+      if (this.#programCache.size <= cachedProgramsMax) break;
+      this.#programCache.delete(oldest);
     }
     return program;
   }

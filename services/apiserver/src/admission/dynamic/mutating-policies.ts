@@ -88,7 +88,7 @@ async function resolveInvocations(
 ): Promise<Invocation[]> {
   const invocations: Invocation[] = [];
   for (const selection of selected) {
-    const params = await policies.params(attributes, selection);
+    const params = await policies.resolveParams(attributes, selection);
     if (typeof params === 'string')
       recordFailure(
         selection,

@@ -9,7 +9,7 @@ import {
   type KubeObject,
   type Mutation,
   mergeIntent,
-  repeatedItem,
+  duplicateItemMessage,
   statusErrors,
   undeclaredFieldsMessage,
 } from '@kubelab/api';
@@ -18,7 +18,7 @@ import { ExpressionError, type ResultType } from './expressions.js';
 import {
   evaluateExpression,
   mutationExpressions,
-  policyBudget,
+  createPolicyBudget,
   type VariablesFactory,
 } from './policy-expressions.js';
 
@@ -46,7 +46,7 @@ export function applyMutation(
 
 function evaluateMutation(expression = '', resultType: ResultType, createVariables: VariablesFactory): Value {
   mutationExpressions.check(expression, resultType);
-  const budget = policyBudget();
+  const budget = createPolicyBudget();
   return evaluateExpression(mutationExpressions, expression, createVariables(budget), budget);
 }
 
@@ -76,7 +76,7 @@ function mergeApplyConfiguration(kind: KindInfo, object: KubeObject, result: Val
   const json = celToJson(result);
   const applyConfiguration = { ...(isObject(json) ? json : {}), apiVersion: groupVersionOf(kind), kind: kind.kind };
   const { object: typed } = decodeOrThrow(kind, applyConfiguration, untyped);
-  const problem = undeclaredFieldsMessage(kind, applyConfiguration) ?? repeatedItem(kind.schema, typed);
+  const problem = undeclaredFieldsMessage(kind, applyConfiguration) ?? duplicateItemMessage(kind.schema, typed);
   if (problem !== undefined) throw untyped(problem);
   const atomicPaths = atomicFields(kind.schema, typed);
   if (atomicPaths.length > 0)

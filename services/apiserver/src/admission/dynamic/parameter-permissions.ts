@@ -17,7 +17,7 @@ import {
 } from '../kinds.js';
 import { type Binding, type Policy, parameterKind } from './bound-policies.js';
 
-const policyKinds = new Map([
+const policyKindByBinding = new Map([
   [admissionPolicyBindingKind, admissionPolicyKind],
   [mutatingPolicyBindingKind, mutatingPolicyKind],
 ]);
@@ -31,15 +31,15 @@ export async function checkParameterPermissions(
   attributes: Attributes,
 ): Promise<void> {
   const { kind, object } = attributes;
-  const policyKind = policyKinds.get(kind);
+  const policyKind = policyKindByBinding.get(kind);
   const error =
     policyKind === undefined
-      ? policyError(dependencies, attributes)
+      ? checkPolicyAuthor(dependencies, attributes)
       : await checkBindingAuthor(dependencies, attributes, policyKind);
   if (error !== undefined) throw statusErrors.invalid(kind, object.metadata.name, [error]);
 }
 
-function policyError(
+function checkPolicyAuthor(
   dependencies: PluginDependencies,
   { scope: { user }, object, old }: Attributes,
 ): FieldError | undefined {

@@ -21,14 +21,14 @@ import { checkParameterPermissions } from './parameter-permissions.js';
 import {
   evaluateExpression,
   meetsConditions,
-  policyBudget,
+  createPolicyBudget,
   policyExpressions,
   withVariables,
 } from './policy-expressions.js';
 import { convertRequestObjects } from './review.js';
 
 type Reason = 'Forbidden' | 'Invalid' | 'RequestEntityTooLarge' | 'Unauthorized';
-const reasons: readonly Reason[] = ['Forbidden', 'Invalid', 'RequestEntityTooLarge', 'Unauthorized'];
+const validReasons: readonly Reason[] = ['Forbidden', 'Invalid', 'RequestEntityTooLarge', 'Unauthorized'];
 const statusCodes: Readonly<Record<Reason, number>> = {
   Forbidden: 403,
   Invalid: 422,
@@ -54,7 +54,7 @@ const annotationLengthMax = 10 * 1024;
 
 /** ValidatingAdmissionPolicy (KEP-3488). Each binding evaluates its policy once per parameter object. */
 export function validatingPolicies(dependencies: PluginDependencies): AdmissionPlugin {
-  const policies = new Policies(dependencies);
+  const policies = new PolicyValidator(dependencies);
   return {
     name: 'ValidatingAdmissionPolicy',
     configuredBy: admissionPolicyBindingKind,
@@ -71,7 +71,7 @@ export function validatingPolicies(dependencies: PluginDependencies): AdmissionP
   };
 }
 
-class Policies {
+class PolicyValidator {
   readonly #policyMatcher: BoundPolicies<ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding>;
   readonly #observer: AdmissionObserver;
 
@@ -95,12 +95,12 @@ class Policies {
       }
       const description = `ValidatingAdmissionPolicy '${policy.metadata.name}' with binding '${binding.metadata.name}'`;
       const policyAndBinding = { policy: policy.metadata.name, binding: binding.metadata.name };
-      const publish: PublishAnnotation = (name, value) => {
+      const publishAnnotation: PublishAnnotation = (name, value) => {
         const key = `${policyAndBinding.policy}/${name}`;
         annotations.set(key, (annotations.get(key) ?? new Set<string>()).add(value));
       };
       const startedMs = clock.monotonicMs();
-      const denials = await this.#evaluateBinding(attributes, match, publish);
+      const denials = await this.#evaluateBinding(attributes, match, publishAnnotation);
       const seconds = (clock.monotonicMs() - startedMs) / 1000;
       for (const { reason, message, expressionIndex = 0, isConfigError } of denials) {
         const validationActions = isConfigError ? ['Deny'] : (binding.spec?.validationActions ?? []);
@@ -129,10 +129,10 @@ class Policies {
   async #evaluateBinding(
     attributes: ReviewedAttributes,
     match: PolicyMatch<ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding>,
-    publish: PublishAnnotation,
+    publishAnnotation: PublishAnnotation,
   ): Promise<Denial[]> {
     const { policy, matchedKind } = match;
-    const params = await this.#policyMatcher.params(attributes, match);
+    const params = await this.#policyMatcher.resolveParams(attributes, match);
     if (typeof params === 'string') {
       const message = `failed to configure binding: ${params}`;
       return policy.spec?.failurePolicy === 'Ignore' ? [] : [{ reason: 'Invalid', message, isConfigError: true }];
@@ -143,7 +143,7 @@ class Policies {
       object: fromJson(object),
       oldObject: fromJson(oldObject),
     };
-    return params.flatMap((param) => evaluatePolicy(policy, { ...values, params: fromJson(param) }, publish));
+    return params.flatMap((param) => evaluatePolicy(policy, { ...values, params: fromJson(param) }, publishAnnotation));
   }
 }
 
@@ -154,7 +154,7 @@ class Policies {
 export function evaluatePolicy(
   { spec }: ValidatingAdmissionPolicy,
   values: CelVariables,
-  publish?: PublishAnnotation,
+  publishAnnotation?: PublishAnnotation,
 ): Denial[] {
   const { matchConditions = [], validations = [], variables = [], failurePolicy } = spec ?? {};
   const denialsForError = ({ message }: ExpressionError): Denial[] =>
@@ -162,7 +162,7 @@ export function evaluatePolicy(
   const createVariables = (budget: Budget) => withVariables(variables, values, budget);
   try {
     if (!meetsConditions(matchConditions, createVariables)) return [];
-    const budget = policyBudget();
+    const budget = createPolicyBudget();
     const celVariables = createVariables(budget);
     const denials = validations.flatMap((validation, expressionIndex) => {
       try {
@@ -176,7 +176,7 @@ export function evaluatePolicy(
       try {
         const value = evaluateExpression(policyExpressions, valueExpression, celVariables, budget);
         if (typeof value === 'string' && value.trim() !== '')
-          publish?.(key, value.trim().slice(0, annotationLengthMax));
+          publishAnnotation?.(key, value.trim().slice(0, annotationLengthMax));
       } catch (error) {
         for (const failure of denialsForError(asExpressionError(error))) denials.push({ isConfigError: true, ...failure });
       }
@@ -198,9 +198,9 @@ function buildDenial(
   values: CelVariables,
   budget: Budget,
 ): Denial {
-  const validReason = reasons.find((candidate) => candidate === reason) ?? 'Invalid';
-  const plain = message.trim() === '' ? `failed expression: ${expression.trim()}` : message.trim();
-  return { reason: validReason, message: evaluateMessage(messageExpression, values, budget) ?? plain };
+  const validReason = validReasons.find((candidate) => candidate === reason) ?? 'Invalid';
+  const fallbackMessage = message.trim() === '' ? `failed expression: ${expression.trim()}` : message.trim();
+  return { reason: validReason, message: evaluateMessage(messageExpression, values, budget) ?? fallbackMessage };
 }
 
 /**

@@ -16,7 +16,7 @@ export const mutationExpressions = new Expressions(variableNames, { hasPatches: 
 const conditionsCostMax = 2_500_000;
 const policyCostMax = 10_000_000;
 
-export const policyBudget = (): Budget => budgetOf(policyCostMax);
+export const createPolicyBudget = (): Budget => budgetOf(policyCostMax);
 
 /**
  * Returns the CEL variables for expressions that share a budget. Evaluating `variables` uses that budget too.

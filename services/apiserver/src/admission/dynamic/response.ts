@@ -2,7 +2,7 @@ import { ApiError, isObject, jsonSyntaxError, jsonTypeOf, parseExact, type Statu
 import type { DecodedReview } from '../../webhook/decode.js';
 
 /** An AdmissionResponse, as decodeReview returns it. */
-interface Response {
+interface AdmissionResponse {
   readonly uid?: string;
   readonly allowed?: boolean;
   readonly status?: Partial<Status>;
@@ -12,7 +12,7 @@ interface Response {
   readonly patchType?: string;
 }
 
-export interface ReviewResponse extends Omit<Response, 'patch'> {
+export interface ReviewResponse extends Omit<AdmissionResponse, 'patch'> {
   readonly allowed: boolean;
   /** The operations of a JSON patch. Undefined if there are none. */
   readonly patch: readonly unknown[] | undefined;
@@ -28,22 +28,22 @@ interface ReviewRequest {
  * Validates an admission webhook's response and decodes its patch. Throws an Error if the response is
  * invalid. Most checks apply only to v1 responses, not to v1beta1.
  */
-export function verifyResponse(review: DecodedReview, query: ReviewRequest): ReviewResponse {
+export function verifyResponse(review: DecodedReview, request: ReviewRequest): ReviewResponse {
   const invalidResponseError = (why: string) => new Error(`received invalid webhook response: ${why}`);
   if (review.response === undefined) throw invalidResponseError('webhook response was absent');
-  const response: Response = review.response;
+  const response: AdmissionResponse = review.response;
   const { uid = '', allowed = false, patchType } = response;
-  const isStrict = query.version === 'v1';
-  if (isStrict && uid !== query.uid) throw invalidResponseError(`expected response.uid="${query.uid}", got "${uid}"`);
-  const problem = isStrict ? (review.typeFault ?? patchError(response, query)) : undefined;
+  const isStrict = request.version === 'v1';
+  if (isStrict && uid !== request.uid) throw invalidResponseError(`expected response.uid="${request.uid}", got "${uid}"`);
+  const problem = isStrict ? (review.typeFault ?? checkPatchFields(response, request)) : undefined;
   if (problem !== undefined) throw invalidResponseError(problem);
-  const patch = allowed && query.isMutating && response.patch ? decodePatch(response.patch) : undefined;
+  const patch = allowed && request.isMutating && response.patch ? decodePatch(response.patch) : undefined;
   if (isStrict && patch && patchType !== 'JSONPatch')
     throw new Error(`unsupported patch type "${patchType}"`);
   return { ...response, allowed, patch };
 }
 
-function patchError({ patch, patchType }: Response, { isMutating }: ReviewRequest): string | undefined {
+function checkPatchFields({ patch, patchType }: AdmissionResponse, { isMutating }: ReviewRequest): string | undefined {
   if (!patch && patchType === undefined) return undefined;
   if (!isMutating) return `validating webhook may not return response.${patch ? 'patch' : 'patchType'}`;
   if (patchType === undefined) return 'webhook returned response.patch but not response.patchType';

@@ -13,7 +13,7 @@ const optionKinds = { CREATE: 'CreateOptions', UPDATE: 'UpdateOptions', DELETE: 
  * Builds the `request` of an AdmissionReview, without `object` and `oldObject`. CEL expressions get the same
  * value. `matchedKind` is the version that the matching rule names.
  */
-export function requestOf(attributes: ReviewedAttributes, matchedKind: KindInfo): Record<string, unknown> {
+export function buildAdmissionRequest(attributes: ReviewedAttributes, matchedKind: KindInfo): Record<string, unknown> {
   const { scope, operation, kind, bodyKind, subresource, object } = attributes;
   const { user, dryRun } = scope;
   const resourceOf = ({ group, version, resource }: KindInfo) => ({ group, version, resource });
@@ -88,7 +88,7 @@ export async function convertRequestObjects(
 }
 
 /** Returns the JSON of the AdmissionReview that is sent to a webhook. */
-export async function reviewOf(
+export async function encodeReview(
   attributes: ReviewedAttributes,
   matchedKind: KindInfo,
   { uid, version }: { readonly uid: string; readonly version: string },
@@ -96,7 +96,7 @@ export async function reviewOf(
   const { object, oldObject } = await convertRequestObjects(attributes, matchedKind);
   const request = {
     uid,
-    ...requestOf(attributes, matchedKind),
+    ...buildAdmissionRequest(attributes, matchedKind),
     object: withoutEmptyName(object),
     oldObject,
   };

@@ -36,7 +36,7 @@ type Served = Pick<AdmissionOptions, 'customKind' | 'groupVersions'>;
 export function typeWarnings({ spec }: ValidatingAdmissionPolicy, served: Served): ExpressionWarning[] {
   const { matchConstraints, validations = [], variables = [], paramKind } = spec ?? {};
   const schemas = new SchemaTypes();
-  const params = paramKind === undefined ? undefined : resolveKind(served, paramKind.apiVersion, paramKind.kind);
+  const paramsKind = paramKind === undefined ? undefined : resolveKind(served, paramKind.apiVersion, paramKind.kind);
   const environments = kindsInRules(matchConstraints?.resourceRules ?? [], served).map((kind) => {
     const object = schemas.kindType(kind);
     const declarations = {
@@ -45,7 +45,7 @@ export function typeWarnings({ spec }: ValidatingAdmissionPolicy, served: Served
       oldObject: object,
       request: requestType,
       namespaceObject: schemas.schemaType('io.k8s.api.core.v1.Namespace'),
-      ...(params === undefined ? {} : { params: schemas.kindType(params) }),
+      ...(paramsKind === undefined ? {} : { params: schemas.kindType(paramsKind) }),
     };
     return { kind, environment: new CelEnvironment({ variables: withVariables(declarations, variables) }) };
   });

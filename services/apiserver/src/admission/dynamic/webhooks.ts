@@ -33,7 +33,7 @@ import { selectedKind } from './match.js';
 import { meetsConditions } from './policy-expressions.js';
 import { replaceContent } from './replace-content.js';
 import { type ReviewResponse, webhookDenial, verifyResponse } from './response.js';
-import { convertRequestObjects, requestOf, reviewGroup, reviewOf } from './review.js';
+import { convertRequestObjects, buildAdmissionRequest, reviewGroup, encodeReview } from './review.js';
 
 type Webhook = ValidatingWebhook | MutatingWebhook;
 type Configuration = KubeObject & { readonly webhooks?: readonly Webhook[] };
@@ -106,7 +106,7 @@ class Webhooks {
       ...authorizerValues(this.#authorizer, attributes, matchedKind),
       object: fromJson(object),
       oldObject: fromJson(oldObject),
-      request: fromJson(requestOf(attributes, matchedKind)),
+      request: fromJson(buildAdmissionRequest(attributes, matchedKind)),
     };
     try {
       return meetsConditions(conditions, () => values, webhookExpressions) ? matchedKind : undefined;
@@ -171,7 +171,7 @@ class Webhooks {
       if (caError !== undefined) throw new Error(`could not get REST client: ${caError}`);
       const version =
         hook.admissionReviewVersions.find((known) => known === 'v1' || known === 'v1beta1') ?? 'v1';
-      const body = await reviewOf(attributes, matchedKind, { uid, version });
+      const body = await encodeReview(attributes, matchedKind, { uid, version });
       const review = await postReview(this.#callDependencies, clientConfig, { timeoutSeconds, body })
         .then((text) => decodeReview(text, { group: reviewGroup, version, kind: 'AdmissionReview' }))
         .catch((error: unknown) => {

@@ -111,14 +111,14 @@ export const certificateSubjectRestriction: AdmissionPlugin = {
     const { request = '' } = (object as CertificateSigningRequest).spec ?? {};
     // Imported on demand, because few clusters use this signer.
     const { readRequest } = await import('@kubelab/pki');
-    const requested = await readRequest(Buffer.from(request, 'base64').toString());
-    const refuse = (why: string) => statusErrors.forbidden(kind, object.metadata.name, why);
-    if (requested === undefined) throw refuse('failed to parse CSR');
-    const group = requested.organizations.find(isReservedGroup);
+    const csr = await readRequest(Buffer.from(request, 'base64').toString());
+    const rejectionError = (why: string) => statusErrors.forbidden(kind, object.metadata.name, why);
+    if (csr === undefined) throw rejectionError('failed to parse CSR');
+    const group = csr.organizations.find(isReservedGroup);
     if (group !== undefined)
-      throw refuse(`use of ${apiServerSigner} signer with ${group} group is not allowed`);
-    const { commonName } = requested;
+      throw rejectionError(`use of ${apiServerSigner} signer with ${group} group is not allowed`);
+    const { commonName } = csr;
     if (isReservedUser(commonName))
-      throw refuse(`use of ${apiServerSigner} signer with the user name ${commonName} is not allowed`);
+      throw rejectionError(`use of ${apiServerSigner} signer with the user name ${commonName} is not allowed`);
   },
 };

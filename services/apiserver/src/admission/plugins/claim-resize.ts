@@ -18,14 +18,14 @@ export function persistentVolumeClaimResize({ storage }: PluginDependencies): Ad
         (claimSpec) => claimSpec?.resources?.requests?.storage ?? '0',
       );
       if (compareQuantities(size ?? '0', oldSize ?? '0') <= 0) return;
-      const refuse = (why: string) => statusErrors.forbidden(kind, metadata.name, why);
+      const forbiddenError = (why: string) => statusErrors.forbidden(kind, metadata.name, why);
       if ((old as PersistentVolumeClaim).status?.phase !== 'Bound')
-        throw refuse('Only bound persistent volume claims can be expanded');
+        throw forbiddenError('Only bound persistent volume claims can be expanded');
       const className =
         metadata.annotations?.['volume.beta.kubernetes.io/storage-class'] ?? spec?.storageClassName ?? '';
       const storageClass = className === '' ? undefined : await lookup.get<StorageClass>(storageClassKind, '', className);
       if (storageClass?.allowVolumeExpansion === true) return;
-      throw refuse(
+      throw forbiddenError(
         'only dynamically provisioned pvc can be resized and the storageclass that provisions the pvc must support resize',
       );
     },

@@ -24,7 +24,7 @@ const defaultsAnnotation = 'kubernetes.io/limit-ranger';
  */
 export function limitRanger({ storage }: PluginDependencies): AdmissionPlugin {
   const lookup = new Lookup(storage);
-  const rangesOf = ({ object }: Attributes) =>
+  const listLimitRanges = ({ object }: Attributes) =>
     lookup.list<LimitRange>(limitRangeKind, object.metadata.namespace ?? '');
   return {
     name: 'LimitRanger',
@@ -33,7 +33,7 @@ export function limitRanger({ storage }: PluginDependencies): AdmissionPlugin {
     admit: async (attributes) => {
       const { kind, operation, subresource, object } = attributes;
       if (kind !== podKind || (operation !== 'CREATE' && subresource !== 'resize')) return;
-      for (const range of await rangesOf(attributes))
+      for (const range of await listLimitRanges(attributes))
         applyDefaultResources(object as Pod, range.spec?.limits ?? []);
     },
     validate: async (attributes) => {
@@ -42,7 +42,7 @@ export function limitRanger({ storage }: PluginDependencies): AdmissionPlugin {
       const isPvc = kind === persistentVolumeClaimKind && subresource === '';
       // Terminating objects are skipped, so that a PVC's finalizers can always be removed.
       if ((!isPod && !isPvc) || object.metadata.deletionTimestamp !== undefined) return;
-      for (const range of await rangesOf(attributes)) {
+      for (const range of await listLimitRanges(attributes)) {
         const limits = range.spec?.limits ?? [];
         const rangeViolations = isPod
           ? podViolations(object as Pod, limits)
@@ -127,30 +127,30 @@ function violations(item: LimitRangeItem, { requests, limits }: RequestsAndLimit
   const { type, min = {}, max = {}, maxLimitRequestRatio = {} } = item;
   return [
     ...sorted(min).flatMap(([name, minimum]) => {
-      const rule = `minimum ${name} usage per ${type} is ${minimum}`;
+      const ruleText = `minimum ${name} usage per ${type} is ${minimum}`;
       const [request, limit] = [requests[name], limits[name]];
-      if (request === undefined) return [`${rule}.  No request is specified`];
-      if (compareQuantities(request, minimum) < 0) return [`${rule}, but request is ${request}`];
+      if (request === undefined) return [`${ruleText}.  No request is specified`];
+      if (compareQuantities(request, minimum) < 0) return [`${ruleText}, but request is ${request}`];
       return limit !== undefined && compareQuantities(limit, minimum) < 0
-        ? [`${rule}, but limit is ${limit}`]
+        ? [`${ruleText}, but limit is ${limit}`]
         : [];
     }),
     ...sorted(max).flatMap(([name, maximum]) => {
-      const rule = `maximum ${name} usage per ${type} is ${maximum}`;
+      const ruleText = `maximum ${name} usage per ${type} is ${maximum}`;
       const [request, limit] = [requests[name], limits[name]];
-      if (limit === undefined) return [`${rule}.  No limit is specified`];
-      if (compareQuantities(limit, maximum) > 0) return [`${rule}, but limit is ${limit}`];
+      if (limit === undefined) return [`${ruleText}.  No limit is specified`];
+      if (compareQuantities(limit, maximum) > 0) return [`${ruleText}, but limit is ${limit}`];
       return request !== undefined && compareQuantities(request, maximum) > 0
-        ? [`${rule}, but request is ${request}`]
+        ? [`${ruleText}, but request is ${request}`]
         : [];
     }),
     ...sorted(maxLimitRequestRatio).flatMap(([name, maximum]) => {
-      const rule = `${name} max limit to request ratio per ${type} is ${maximum}`;
+      const ruleText = `${name} max limit to request ratio per ${type} is ${maximum}`;
       const [request, limit] = [toMilliUnits(requests[name]), toMilliUnits(limits[name])];
-      if (request === 0) return [`${rule}, but no request is specified or request is 0`];
-      if (limit === 0) return [`${rule}, but no limit is specified or limit is 0`];
+      if (request === 0) return [`${ruleText}, but no request is specified or request is 0`];
+      if (limit === 0) return [`${ruleText}, but no limit is specified or limit is 0`];
       const ratio = limit / request;
-      return ratio * 1_000 > toMilliUnits(maximum) ? [`${rule}, but provided ratio is ${ratio.toFixed(6)}`] : [];
+      return ratio * 1_000 > toMilliUnits(maximum) ? [`${ruleText}, but provided ratio is ${ratio.toFixed(6)}`] : [];
     }),
   ];
 }
@@ -168,10 +168,10 @@ function pvcViolations({ spec }: PersistentVolumeClaim, items: readonly LimitRan
     .flatMap(({ type, min, max = {} }) => [
       ...violations({ type, min: min ?? {} }, { requests, limits: {} }),
       ...sorted(max).flatMap(([name, maximum]) => {
-        const rule = `maximum ${name} usage per ${type} is ${maximum}`;
+        const ruleText = `maximum ${name} usage per ${type} is ${maximum}`;
         const request = requests[name];
-        if (request === undefined) return [`${rule}.  No request is specified`];
-        return compareQuantities(request, maximum) > 0 ? [`${rule}, but request is ${request}`] : [];
+        if (request === undefined) return [`${ruleText}.  No request is specified`];
+        return compareQuantities(request, maximum) > 0 ? [`${ruleText}, but request is ${request}`] : [];
       }),
     ]);
 }

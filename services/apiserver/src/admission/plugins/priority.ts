@@ -43,17 +43,17 @@ export function priority({ storage }: PluginDependencies): AdmissionPlugin {
         );
       if (priorityClass !== undefined) spec.priorityClassName = priorityClass.metadata.name;
       const value = priorityClass?.value ?? 0;
-      const policy = priorityClass?.preemptionPolicy ?? 'PreemptLowerPriority';
+      const preemptionPolicy = priorityClass?.preemptionPolicy ?? 'PreemptLowerPriority';
       if (spec.priority !== undefined && spec.priority !== value) {
         const why = `the integer value of priority (${spec.priority}) must not be provided in pod spec; priority admission controller computed ${value} from the given PriorityClass name`;
         throw statusErrors.forbidden(kind, nameForError(metadata), why);
       }
-      if (spec.preemptionPolicy !== undefined && spec.preemptionPolicy !== policy) {
-        const why = `the string value of PreemptionPolicy (${spec.preemptionPolicy}) must not be provided in pod spec; priority admission controller computed ${policy} from the given PriorityClass name`;
+      if (spec.preemptionPolicy !== undefined && spec.preemptionPolicy !== preemptionPolicy) {
+        const why = `the string value of PreemptionPolicy (${spec.preemptionPolicy}) must not be provided in pod spec; priority admission controller computed ${preemptionPolicy} from the given PriorityClass name`;
         throw statusErrors.forbidden(kind, nameForError(metadata), why);
       }
       spec.priority = value;
-      spec.preemptionPolicy = policy;
+      spec.preemptionPolicy = preemptionPolicy;
     },
     validate: async ({ operation, kind, object }) => {
       if (kind !== priorityClassKind || object.globalDefault !== true) return;

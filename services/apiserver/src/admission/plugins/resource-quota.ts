@@ -39,12 +39,12 @@ const isChargedOnUpdate = (kind: KindInfo) =>
  */
 export function resourceQuota({ storage }: PluginDependencies): AdmissionPlugin {
   const lookup = new Lookup(storage);
-  const quotasFor = async ({ kind, object, old, operation, subresource }: Attributes) => {
+  const findQuotas = async ({ kind, object, old, operation, subresource }: Attributes) => {
     if (!kind.namespaced) return [];
-    const resized = kind === podKind && subresource === 'resize';
+    const isResize = kind === podKind && subresource === 'resize';
     const changesScope = () =>
       old !== undefined && !deepEqual(mutableScopeFields(kind, old), mutableScopeFields(kind, object));
-    const isChargedUpdate = resized || (subresource === '' && (isChargedOnUpdate(kind) || changesScope()));
+    const isChargedUpdate = isResize || (subresource === '' && (isChargedOnUpdate(kind) || changesScope()));
     if (operation === 'DELETE' || (operation === 'UPDATE' && !isChargedUpdate)) return [];
     if (operation === 'CREATE' && subresource !== '') return [];
     const quotas = await lookup.list<ResourceQuota>(resourceQuotaKind, object.metadata.namespace ?? '');
@@ -54,13 +54,13 @@ export function resourceQuota({ storage }: PluginDependencies): AdmissionPlugin 
     name: 'ResourceQuota',
     configuredBy: resourceQuotaKind,
     turn: async (attributes) => {
-      const quotas = await quotasFor(attributes);
+      const quotas = await findQuotas(attributes);
       return quotas.length === 0 ? undefined : `quota/${attributes.object.metadata.namespace}`;
     },
     reserve: async (attributes) => {
       const compare: Compare[] = [];
       const operations: Operation[] = [];
-      for (const { metadata } of await quotasFor(attributes)) {
+      for (const { metadata } of await findQuotas(attributes)) {
         const { namespace = '', name } = metadata;
         // Read from the store: with an outdated quota from the cache, the transaction would fail.
         const storedQuota = await storage.get(resourceQuotaKind, namespace, name);
@@ -101,10 +101,10 @@ function computeNewUsage(quota: ResourceQuota, { kind, object, old }: Attributes
   if (!matchesQuotaScopes(quota, kind, object)) return undefined;
   const { name } = object.metadata;
   const resourceNames = trackedResources(quota, kind);
-  const refuse = (why: string) => statusErrors.forbidden(kind, name, why);
+  const forbiddenError = (why: string) => statusErrors.forbidden(kind, name, why);
   if (kind === podKind) {
     const missing = missingResourcesMessage(resourceNames, object as Pod);
-    if (missing !== undefined) throw refuse(`failed quota: ${quota.metadata.name}: ${missing}`);
+    if (missing !== undefined) throw forbiddenError(`failed quota: ${quota.metadata.name}: ${missing}`);
   }
   const { hard = {}, used = {} } = quota.status ?? {};
   const objectUsage = pick(quotaUsage(kind, object), resourceNames);
@@ -113,23 +113,23 @@ function computeNewUsage(quota: ResourceQuota, { kind, object, old }: Attributes
       ? objectUsage
       : subtractResources(objectUsage, pick(quotaUsage(kind, old), resourceNames));
   // Only increases are charged. The quota controller subtracts the amounts that an update releases.
-  const increase = positive(delta);
+  const increase = positiveEntries(delta);
   if (Object.keys(increase).length === 0) return undefined;
   const unknown = Object.keys(increase)
     .filter((resource) => hard[resource] === undefined || used[resource] === undefined)
     .sort();
   if (unknown.length > 0)
-    throw refuse(`status unknown for quota: ${quota.metadata.name}, resources: ${unknown.join(',')}`);
+    throw forbiddenError(`status unknown for quota: ${quota.metadata.name}, resources: ${unknown.join(',')}`);
   const newUsage = addResources(used, increase);
   const exceededResources = Object.keys(increase).filter(
     (resource) => compareQuantities(newUsage[resource] ?? '0', hard[resource] ?? '0') > 0,
   );
   if (exceededResources.length > 0) {
-    const [requested, usedText, limitText] = [increase, used, hard].map((list) =>
+    const [requestedText, usedText, limitText] = [increase, used, hard].map((list) =>
       formatResources(pick(list, exceededResources)),
     );
-    throw refuse(
-      `exceeded quota: ${quota.metadata.name}, requested: ${requested}, used: ${usedText}, limited: ${limitText}`,
+    throw forbiddenError(
+      `exceeded quota: ${quota.metadata.name}, requested: ${requestedText}, used: ${usedText}, limited: ${limitText}`,
     );
   }
   return deepEqual(newUsage, used) ? undefined : newUsage;
@@ -139,7 +139,7 @@ function pick(list: Resources, resourceNames: readonly string[]): Resources {
   return Object.fromEntries(Object.entries(list).filter(([name]) => resourceNames.includes(name)));
 }
 
-function positive(list: Resources): Resources {
+function positiveEntries(list: Resources): Resources {
   return Object.fromEntries(Object.entries(list).filter(([, value]) => compareQuantities(value, '0') > 0));
 }
 

@@ -29,7 +29,7 @@ export function runtimeClass({ storage }: PluginDependencies): AdmissionPlugin {
       `pod rejected: RuntimeClass "${name}" not found`,
     );
   };
-  const requireOverhead = async (pod: Pod) => {
+  const assertClassHasOverhead = async (pod: Pod) => {
     if ((await getRuntimeClass(pod))?.overhead !== undefined) return;
     const why = 'pod rejected: Pod Overhead set without corresponding RuntimeClass defined Overhead';
     throw statusErrors.forbidden(podKind, pod.metadata.name, why);
@@ -42,13 +42,13 @@ export function runtimeClass({ storage }: PluginDependencies): AdmissionPlugin {
       if (subresource !== '') return;
       const { metadata, spec } = object as Pod;
       if (spec === undefined) return;
-      const refuse = (why: string) => statusErrors.forbidden(kind, nameForError(metadata), why);
+      const forbiddenError = (why: string) => statusErrors.forbidden(kind, nameForError(metadata), why);
       const podClass = await getRuntimeClass(object);
       if (podClass === undefined) return;
       const overhead = podClass.overhead?.podFixed;
       if (overhead !== undefined) {
         if (!resourcesEqual(spec.overhead ?? overhead, overhead))
-          throw refuse("pod rejected: Pod's Overhead doesn't match RuntimeClass's defined Overhead");
+          throw forbiddenError("pod rejected: Pod's Overhead doesn't match RuntimeClass's defined Overhead");
         spec.overhead = { ...overhead };
       }
       if (podClass.scheduling === undefined) return;
@@ -56,7 +56,7 @@ export function runtimeClass({ storage }: PluginDependencies): AdmissionPlugin {
       for (const [key, value] of Object.entries(nodeSelector)) {
         const podValue = getField(spec.nodeSelector, key);
         if (podValue !== undefined && podValue !== value)
-          throw refuse(
+          throw forbiddenError(
             `conflict: runtimeClass.scheduling.nodeSelector[${key}] = ${value}; pod.spec.nodeSelector[${key}] = ${podValue}`,
           );
       }
@@ -64,7 +64,7 @@ export function runtimeClass({ storage }: PluginDependencies): AdmissionPlugin {
       spec.tolerations = withoutCovered([...(spec.tolerations ?? []), ...structuredClone(tolerations)]);
     },
     validate: ({ object }) =>
-      (object as Pod).spec?.overhead === undefined ? undefined : requireOverhead(object),
+      (object as Pod).spec?.overhead === undefined ? undefined : assertClassHasOverhead(object),
   };
 }
 

@@ -101,9 +101,9 @@ function* unlistedSecrets(spec: PodSpec, account: ServiceAccount): Iterable<stri
       yield `volume with secret.secretName="${secret.secretName ?? ''}" ${notAllowedText(account)}`;
   yield* unlistedInEnvironment('init container', spec.initContainers, account);
   yield* unlistedInEnvironment('container', spec.containers, account);
-  const pulls = new Set(account.imagePullSecrets?.map(({ name }) => name));
+  const allowedPullSecrets = new Set(account.imagePullSecrets?.map(({ name }) => name));
   for (const [index, { name = '' }] of (spec.imagePullSecrets ?? []).entries())
-    if (!pulls.has(name))
+    if (!allowedPullSecrets.has(name))
       yield `imagePullSecrets[${index}].name="${name}" ${notAllowedText(account, 'imagePullSecret')}`;
 }
 

@@ -31,7 +31,7 @@ function containersOf({ initContainers, containers, ephemeralContainers }: PodSp
   return [...(initContainers ?? []), ...containers, ...(ephemeralContainers ?? [])];
 }
 
-function quoted(names: readonly string[]): string {
+function quoteAll(names: readonly string[]): string {
   return names.map((name) => `"${name}"`).join(', ');
 }
 
@@ -40,7 +40,7 @@ function plural(singular: string, many: string, count: number): string {
 }
 
 function describeContainers(names: readonly string[]): string {
-  return `${plural('container', 'containers', names.length)} ${quoted(names)}`;
+  return `${plural('container', 'containers', names.length)} ${quoteAll(names)}`;
 }
 
 function unique(values: readonly string[]): string[] {
@@ -103,7 +103,7 @@ const appArmorProfile: Check = ({ metadata, spec }) => {
   );
   const violators = describeViolators(isForbidden(podType), names);
   if (violators !== undefined)
-    wrong.unshift(`${violators} must not set AppArmor profile type to ${quoted(types)}`);
+    wrong.unshift(`${violators} must not set AppArmor profile type to ${quoteAll(types)}`);
   if (wrong.length === 0) return undefined;
   const reason = plural('forbidden AppArmor profile', 'forbidden AppArmor profiles', wrong.length);
   return { reason, detail: wrong.join(', ') };
@@ -115,7 +115,7 @@ const capabilitiesBaseline: Check = ({ spec }) => {
   const names = violatingContainers(spec, (context) => forbiddenAdditions(context).length > 0);
   if (names.length === 0) return undefined;
   const addedCapabilities = unique(containersOf(spec).flatMap((container) => forbiddenAdditions(container.securityContext ?? {})));
-  const detail = `${describeContainers(names)} must not include ${quoted(addedCapabilities)} in securityContext.capabilities.add`;
+  const detail = `${describeContainers(names)} must not include ${quoteAll(addedCapabilities)} in securityContext.capabilities.add`;
   return { reason: 'non-default capabilities', detail };
 };
 
@@ -135,7 +135,7 @@ const capabilitiesRestricted: Check = (pod) => {
   if (containersAddingForbidden.length > 0) {
     const addedCapabilities = unique(containersOf(spec).flatMap((container) => forbiddenAdditions(container.securityContext ?? {})));
     details.push(
-      `${describeContainers(containersAddingForbidden)} must not include ${quoted(addedCapabilities)} in securityContext.capabilities.add`,
+      `${describeContainers(containersAddingForbidden)} must not include ${quoteAll(addedCapabilities)} in securityContext.capabilities.add`,
     );
   }
   return details.length === 0
@@ -156,7 +156,7 @@ const hostPathVolumes: Check = ({ spec }) => {
   if (names.length === 0) return undefined;
   return {
     reason: 'hostPath volumes',
-    detail: `${plural('volume', 'volumes', names.length)} ${quoted(names)}`,
+    detail: `${plural('volume', 'volumes', names.length)} ${quoteAll(names)}`,
   };
 };
 
@@ -181,7 +181,7 @@ const hostProbes: Check = ({ spec, minor }) => {
   const use = `${plural('uses', 'use', names.length)} probe or lifecycle ${plural('host', 'hosts', hosts.length)}`;
   return {
     reason: 'probe or lifecycle host',
-    detail: `${describeContainers(names)} ${use} ${quoted(hosts)}`,
+    detail: `${describeContainers(names)} ${use} ${quoteAll(hosts)}`,
   };
 };
 
@@ -207,7 +207,7 @@ const defaultProcMount: Check = ({ spec }) => {
   );
   return {
     reason: 'procMount',
-    detail: `${describeContainers(names)} must not set securityContext.procMount to ${quoted(mounts)}`,
+    detail: `${describeContainers(names)} must not set securityContext.procMount to ${quoteAll(mounts)}`,
   };
 };
 
@@ -231,7 +231,7 @@ const seLinuxOptions: Check = ({ spec, minor }) => {
   );
   const types = unique(options.map(({ type = '' }) => type).filter((type) => !allowedTypes.includes(type)));
   const details = [
-    ...(types.length > 0 ? [`${plural('type', 'types', types.length)} ${quoted(types)}`] : []),
+    ...(types.length > 0 ? [`${plural('type', 'types', types.length)} ${quoteAll(types)}`] : []),
     ...(options.some(({ user = '' }) => user !== '') ? ['user may not be set'] : []),
     ...(options.some(({ role = '' }) => role !== '') ? ['role may not be set'] : []),
   ];
@@ -252,7 +252,7 @@ function checkSeccompTypes({ spec }: CheckedPod): Violation | undefined {
     ...containersOf(spec).map((container) => container.securityContext?.seccompProfile?.type),
   ];
   const values = unique(types.flatMap((type) => (type !== undefined && violates(type) ? [type] : [])));
-  const detail = `${violators} must not set securityContext.seccompProfile.type to ${quoted(values)}`;
+  const detail = `${violators} must not set securityContext.seccompProfile.type to ${quoteAll(values)}`;
   return { reason: 'seccompProfile', detail };
 }
 
@@ -311,7 +311,7 @@ const allowPrivilegeEscalation: Check = (pod) => {
   return { reason: 'allowPrivilegeEscalation != false', detail };
 };
 
-const restrictedVolumeTypes = new Set<keyof Volume>([
+const allowedVolumeFields = new Set<keyof Volume>([
   'name',
   'configMap',
   'csi',
@@ -325,7 +325,7 @@ const restrictedVolumeTypes = new Set<keyof Volume>([
 ]);
 
 const restrictedVolumes: Check = ({ spec }) => {
-  const isAllowed = (type: string) => [...restrictedVolumeTypes].some((allowed) => allowed === type);
+  const isAllowed = (type: string) => [...allowedVolumeFields].some((allowed) => allowed === type);
   const wrong = (spec.volumes ?? []).flatMap((volume) => {
     const type = Object.keys(volume).find((key) => !isAllowed(key));
     return type === undefined ? [] : [{ name: volume.name, type }];
@@ -334,7 +334,7 @@ const restrictedVolumes: Check = ({ spec }) => {
   const types = unique(wrong.map(({ type }) => type));
   const names = wrong.map(({ name }) => name);
   const use = `${plural('uses', 'use', names.length)} restricted volume ${plural('type', 'types', types.length)}`;
-  const detail = `${plural('volume', 'volumes', names.length)} ${quoted(names)} ${use} ${quoted(types)}`;
+  const detail = `${plural('volume', 'volumes', names.length)} ${quoteAll(names)} ${use} ${quoteAll(types)}`;
   return { reason: 'restricted volume types', detail };
 };
 

@@ -1,7 +1,7 @@
 import type { FeatureName } from '@kubelab/api';
 import { type RoleTable, writesEvents } from './rules.js';
 
-export const readsTrustBundles = 'read | certificates.k8s.io | clustertrustbundles';
+export const readTrustBundlesRule = 'read | certificates.k8s.io | clustertrustbundles';
 
 /**
  * The rules that feature gates add to the default ClusterRoles. A role that appears only here exists only if
@@ -14,8 +14,8 @@ export const featureRoles: readonly (readonly [FeatureName, RoleTable])[] = [
   [
     'ClusterTrustBundle',
     {
-      'system:node': [readsTrustBundles],
-      'system:cluster-trust-bundle-discovery': [readsTrustBundles],
+      'system:node': [readTrustBundlesRule],
+      'system:cluster-trust-bundle-discovery': [readTrustBundlesRule],
       'system:controller:kube-apiserver-serving-clustertrustbundle-publisher': [
         'attest | certificates.k8s.io | signers | kubernetes.io/kube-apiserver-serving',
         'create delete list update watch | certificates.k8s.io | clustertrustbundles',

@@ -83,19 +83,19 @@ async function validateBoundToken(
   claims: JwtClaims,
   targetAudiences: readonly string[],
 ): Promise<TokenResult> {
-  const parsed = readTokenClaims(claims);
-  if (parsed === undefined) return invalidToken('the claims are not those of a service account');
-  const audiences = parsed.audiences.filter((audience) => targetAudiences.includes(audience));
+  const tokenClaims = readTokenClaims(claims);
+  if (tokenClaims === undefined) return invalidToken('the claims are not those of a service account');
+  const audiences = tokenClaims.audiences.filter((audience) => targetAudiences.includes(audience));
   if (audiences.length === 0)
     return invalidToken(
-      `token audiences ${audiencesText(parsed.audiences)} is invalid for the target audiences ${audiencesText(targetAudiences)}`,
+      `token audiences ${audiencesText(tokenClaims.audiences)} is invalid for the target audiences ${audiencesText(targetAudiences)}`,
     );
   const nowSeconds = dependencies.world.clock.nowMs() / 1000;
-  if (nowSeconds >= parsed.expires) return invalidToken('service account token has expired');
-  if (nowSeconds < parsed.issuedAt) return invalidToken('service account token is not valid yet');
-  const error = await checkBoundObjects(dependencies, parsed);
+  if (nowSeconds >= tokenClaims.expires) return invalidToken('service account token has expired');
+  if (nowSeconds < tokenClaims.issuedAt) return invalidToken('service account token is not valid yet');
+  const error = await checkBoundObjects(dependencies, tokenClaims);
   if (error !== undefined) return invalidToken(error);
-  return { isValid: true, user: boundTokenUser(parsed), audiences };
+  return { isValid: true, user: boundTokenUser(tokenClaims), audiences };
 }
 
 async function checkBoundObjects(
@@ -139,9 +139,9 @@ async function validateLegacyToken(
   token: string,
   audiences: readonly string[],
 ): Promise<TokenResult> {
-  const parsed = readLegacyClaims(claims);
-  if (parsed === undefined) return invalidToken('the claims are not those of a service account');
-  const { namespace, secretName, serviceAccount } = parsed;
+  const tokenClaims = readLegacyClaims(claims);
+  if (tokenClaims === undefined) return invalidToken('the claims are not those of a service account');
+  const { namespace, secretName, serviceAccount } = tokenClaims;
   const secret = (await dependencies.lookUp(secretKind, namespace, secretName)) as Secret | undefined;
   if (secret === undefined || secret.metadata.deletionTimestamp !== undefined)
     return invalidToken(`Token has been invalidated`);

@@ -30,7 +30,7 @@ import {
   type Value,
 } from '@kubelab/api/cel';
 import { childOccurrencesMax, RuleCosts } from './rule-costs.js';
-import { itemTypeName, propertyName, type SchemaType, SchemaTypes, valueName } from './schema-type.js';
+import { itemTypeName, propertyTypeName, type SchemaType, SchemaTypes, valueName } from './schema-type.js';
 
 /** Kubernetes' cost limits for one rule and for all rules of an object. */
 const ruleCostMax = 1_000_000;
@@ -151,7 +151,7 @@ class Compiler {
     for (const [name, property] of propertiesOf(schema)) {
       const child = this.compileNode(property, {
         path: `${path}.properties[${name}]`,
-        name: propertyName(typeName, name),
+        name: propertyTypeName(typeName, name),
         occurrencesMax,
         isResource: isEmbedded(property),
         keylessListPath,
@@ -182,11 +182,11 @@ class Compiler {
           });
     const validations = schema['x-kubernetes-validations'] ?? [];
     this.ruleCount += validations.length;
-    const { type, rules } = this.#rules(schema, validations, location);
+    const { type, rules } = this.#compileRules(schema, validations, location);
     return { schema, type, rules, properties, items: itemsNode, additional: additionalNode };
   }
 
-  #rules(
+  #compileRules(
     schema: Schema,
     validations: readonly Rule[],
     location: SchemaLocation,
@@ -203,12 +203,12 @@ class Compiler {
       const path = `${location.path}.x-kubernetes-validations[${index}]`;
       return environment === undefined
         ? []
-        : this.#rule(environment, { schema, schemaType }, rule, { ...location, path });
+        : this.#compileRule(environment, { schema, schemaType }, rule, { ...location, path });
     });
     return { type, rules };
   }
 
-  #rule(
+  #compileRule(
     environment: CelEnvironment,
     { schema, schemaType }: { readonly schema: Schema; readonly schemaType: SchemaType },
     rule: Rule,
@@ -239,20 +239,20 @@ class Compiler {
     expressionField: 'rule' | 'messageExpression',
     field: string,
   ): CelProgram | undefined {
-    const refuse = (why: string) =>
+    const addError = (why: string) =>
       void this.errors.push(fieldErrors.invalid(field, toCrdGoStruct('rule', rule), why));
     try {
       const program = environment.compile(rule[expressionField] ?? '');
       const expectedType = expressionField === 'rule' ? 'bool' : 'string';
       if (program.type.kind === expectedType) return program;
-      refuse(
+      addError(
         expressionField === 'rule'
           ? 'cel expression must evaluate to a bool'
           : 'messageExpression must evaluate to a string',
       );
     } catch (error) {
       if (!(error instanceof CompileError)) throw error;
-      refuse(`${expressionField === 'rule' ? '' : 'messageExpression '}compilation failed: ${error.message}`);
+      addError(`${expressionField === 'rule' ? '' : 'messageExpression '}compilation failed: ${error.message}`);
     }
     return undefined;
   }
@@ -329,7 +329,7 @@ class RuleEvaluator {
     const { value, old, path } = parent;
     // Rules of nullable fields apply only to non-null values.
     if (value === null || value === undefined || this.#stopped) return;
-    this.#rules(node, parent);
+    this.#evaluateRules(node, parent);
     if (Array.isArray(value) && node.items !== undefined)
       for (const [index, item] of value.entries())
         this.validateNode(node.items, {
@@ -353,7 +353,7 @@ class RuleEvaluator {
     }
   }
 
-  #rules({ rules, type, schema }: RuleNode, position: Position): void {
+  #evaluateRules({ rules, type, schema }: RuleNode, position: Position): void {
     if (rules.length === 0) return;
     const { value } = position;
     const old = position.old ?? undefined;
@@ -373,24 +373,24 @@ class RuleEvaluator {
     const { rule, program, fieldPath, usesOldSelf } = compiledRule;
     const { path } = position;
     const errorPath = path === '' ? '<nil>' : path;
-    const refuse = (why: string) => void this.errors.push(fieldErrors.invalid(errorPath, typeName, why));
+    const addError = (why: string) => void this.errors.push(fieldErrors.invalid(errorPath, typeName, why));
     const ruleLabel = (rule.message ?? '').trim() === '' ? rule.rule.trim() : (rule.message ?? '').trim();
     try {
       if (this.#evaluate(program, context) === true) return;
     } catch (error) {
       if (error instanceof BudgetError) {
         this.#stopped = true;
-        refuse(
+        addError(
           this.#budget.remaining <= 0
             ? 'validation failed due to running out of cost budget, no further validation rules will be run'
             : `'${error.message}': no further validation rules will be run due to call cost exceeds limit for rule: ${ruleLabel}`,
         );
       } else if (!(error instanceof EvaluationError)) throw error;
       else if (error.message.startsWith('no such overload'))
-        refuse(
+        addError(
           `'${error.message}': call arguments did not match a supported operator, function or macro signature for rule: ${ruleLabel}`,
         );
-      else refuse(`${error.message} evaluating rule: ${ruleLabel}`);
+      else addError(`${error.message} evaluating rule: ${ruleLabel}`);
       return;
     }
     const detail =

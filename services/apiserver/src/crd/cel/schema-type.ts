@@ -97,7 +97,7 @@ export class SchemaTypes {
     const fields = new Map<string, Field>();
     let bytesMin = 2;
     for (const [property, propertySchema] of propertiesOf(isResource ? withResourceFields(schema) : schema)) {
-      const propertyType = this.typeOf(propertySchema, isEmbedded(propertySchema), propertyName(typeName, property));
+      const propertyType = this.typeOf(propertySchema, isEmbedded(propertySchema), propertyTypeName(typeName, property));
       if (propertyType === undefined) continue;
       const { type } = propertyType;
       const escaped = escapeName(property);
@@ -113,7 +113,7 @@ export class SchemaTypes {
 
 export const itemTypeName = (list: string) => `${list}.@idx`;
 export const valueName = (map: string) => `${map}.@elem`;
-export const propertyName = (object: string, property: string) => `${object}.${property}`;
+export const propertyTypeName = (object: string, property: string) => `${object}.${property}`;
 
 function stringTypeOf({ format = '', maxLength, enum: values = [] }: Schema): SchemaType {
   const knownFormat = Object.hasOwn(formats, format) ? formats[format] : undefined;

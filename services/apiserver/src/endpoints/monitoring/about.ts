@@ -24,14 +24,14 @@ export function createAboutPages(world: World, flags: object = {}): AboutPages {
         emulationVersion: `1.${minorOf(world)}`,
         paths,
       };
-      return page(call, 'Statusz', status, Object.entries(status));
+      return zpageReply(call, 'Statusz', status, Object.entries(status));
     });
   if (hasFeature(world, 'ComponentFlagz'))
     pages.set('/flagz', (call) => {
       const rows = Object.entries(flags)
         .map(([name, value]) => [name, flagText(value)] as const)
         .sort();
-      return page(call, 'Flagz', { flags: Object.fromEntries(rows) }, rows);
+      return zpageReply(call, 'Flagz', { flags: Object.fromEntries(rows) }, rows);
     });
   return pages;
 }
@@ -45,7 +45,7 @@ function flagText(value: unknown): string {
  * As in Kubernetes, a client gets text unless it requests JSON with `as=Statusz` or `as=Flagz` in its Accept
  * header (KEP-4827, KEP-4828).
  */
-function page(
+function zpageReply(
   call: ApiCall,
   kind: string,
   fields: object,

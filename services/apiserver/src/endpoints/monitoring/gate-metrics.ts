@@ -36,9 +36,9 @@ export class AccessMetrics {
   }
 
   /** Counts the result of an authentication and returns it. */
-  async countAuthentication(pending: Promise<UserInfo | undefined>): Promise<UserInfo | undefined> {
+  async countAuthentication(pendingUser: Promise<UserInfo | undefined>): Promise<UserInfo | undefined> {
     try {
-      const user = await pending;
+      const user = await pendingUser;
       this.#authenticationAttempts.add({ result: user === undefined ? 'failure' : 'success' });
       return user;
     } catch (error) {
@@ -62,8 +62,8 @@ function admissionObserver(clock: World['clock'], metrics: Metrics): AdmissionOb
       labels,
       buckets,
     );
-  const plugins = durationHistogram('controller', ['name', ...stepLabels]);
-  const phases = durationHistogram('step', stepLabels);
+  const pluginDurations = durationHistogram('controller', ['name', ...stepLabels]);
+  const phaseDurations = durationHistogram('step', stepLabels);
   const webhooks = durationHistogram('webhook', ['name', ...stepLabels], [...admissionBuckets, 10, 25]);
   const checkPrefix = 'apiserver_validating_admission_policy_check';
   const checkLabels = ['policy', 'policy_binding', 'error_type', 'enforcement_action'];
@@ -76,8 +76,8 @@ function admissionObserver(clock: World['clock'], metrics: Metrics): AdmissionOb
   );
   return {
     clock,
-    plugin: (labels) => plugins.observer(labels),
-    phase: (labels) => phases.observer(labels),
+    plugin: (labels) => pluginDurations.observer(labels),
+    phase: (labels) => phaseDurations.observer(labels),
     webhook: (labels, seconds) => webhooks.observe(labels, seconds),
     policy: (labels, seconds) => {
       checkCounter.add(labels);

@@ -30,7 +30,7 @@ import { jsonForm, reply } from '../negotiate.js';
 const group = 'metrics.k8s.io';
 /** Kubelets measure every 10 s, so reports are cached for half of that. */
 const cacheTtlMs = 5_000;
-const requestMsMax = 3_000;
+const requestTimeoutMs = 3_000;
 /** Maximum number of kubelets that are queried concurrently. */
 const requestsMax = 32;
 
@@ -130,11 +130,11 @@ export class MetricsApi {
     const reports: (UsageReport | undefined)[] = [];
     const pendingNodes = [...nodeByAddress];
     for (let batch = pendingNodes.splice(0, requestsMax); batch.length > 0; batch = pendingNodes.splice(0, requestsMax))
-      reports.push(...(await Promise.all(batch.map(([key, node]) => this.#query(key, node)))));
+      reports.push(...(await Promise.all(batch.map(([key, node]) => this.#cachedReport(key, node)))));
     return reports.filter((report) => report !== undefined);
   }
 
-  #query(key: string, node: Node): Promise<UsageReport | undefined> {
+  #cachedReport(key: string, node: Node): Promise<UsageReport | undefined> {
     const nowMs = this.#context.world.clock.monotonicMs();
     const cached = this.#cache.get(key);
     if (cached !== undefined && nowMs - cached.fetchedAtMs < cacheTtlMs) return cached.report;
@@ -146,7 +146,7 @@ export class MetricsApi {
   async #fetchReport(node: Node): Promise<UsageReport | undefined> {
     const kubelet = await openKubelet(node, { context: this.#context, tls: this.#tls });
     try {
-      return readReport(await kubelet.usage(requestMsMax));
+      return readReport(await kubelet.usage(requestTimeoutMs));
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
       return undefined;
@@ -166,7 +166,7 @@ function nodeMetrics(apiObjects: ApiObjects, reports: readonly UsageReport[]) {
       const usage = report?.nodes.get(name);
       if (report === undefined || usage === undefined) return [];
       const labels = object.metadata.labels ?? {};
-      return [{ ...commonFields({ name, labels }, report), usage: quantities(usage) }];
+      return [{ ...commonFields({ name, labels }, report), usage: toQuantities(usage) }];
     });
 }
 
@@ -188,7 +188,7 @@ function podMetrics(
       if (report === undefined || (object as Pod).status?.phase !== 'Running') return [];
       const containers = (report.pods.get(`${namespace}/${name}`) ?? []).map((container) => ({
         name: container.name,
-        usage: quantities(container),
+        usage: toQuantities(container),
       }));
       return [{ ...commonFields({ name, namespace, labels }, report), containers }];
     });
@@ -210,7 +210,7 @@ function commonFields(
   };
 }
 
-function quantities({ cpuNanoCores, memoryBytes }: Usage) {
+function toQuantities({ cpuNanoCores, memoryBytes }: Usage) {
   return { cpu: `${Math.round(cpuNanoCores)}n`, memory: `${Math.floor(memoryBytes / 1024)}Ki` };
 }
 

@@ -44,15 +44,15 @@ export async function evictPod(request: ObjectCall): Promise<ApiReply> {
   );
   const sentName = isObject(eviction.metadata) ? eviction.metadata.name : undefined;
   if (sentName !== name) throw statusErrors.badRequest('name in URL does not match name in Eviction object');
-  const reviewed = await apiObjects.review(request.scope, request, {
+  const admissionResult = await apiObjects.admitRequestBody(request.scope, request, {
     bodyKind: evictionKind,
     body: eviction,
   });
-  const { body, scope } = reviewed;
-  const requested = isObject(body.deleteOptions) ? body.deleteOptions : {};
-  checkOptions(request, requested);
-  const dryRun = scope.dryRun || (Array.isArray(requested.dryRun) && requested.dryRun.includes('All'));
-  const options = parseDeleteOptions(requested);
+  const { body, scope } = admissionResult;
+  const rawDeleteOptions = isObject(body.deleteOptions) ? body.deleteOptions : {};
+  checkOptions(request, rawDeleteOptions);
+  const dryRun = scope.dryRun || (Array.isArray(rawDeleteOptions.dryRun) && rawDeleteOptions.dryRun.includes('All'));
+  const options = parseDeleteOptions(rawDeleteOptions);
   const ref = { kind: podKind, namespace, name };
   const pod = (await apiObjects.get(ref)) as Pod;
   assertEvictsOwnPod(scope.user, pod);

@@ -46,9 +46,9 @@ export const resizeAspect: Aspect = {
     const errors = containerListErrors(oldSpec, requestedSpec);
     if (errors.length > 0) throw statusErrors.invalid(podKind, old.metadata.name, errors);
     const updatedPod = deepClone(old) as Pod;
-    const spec: PodSpec = { ...oldSpec, containers: resized(oldSpec.containers, requestedSpec.containers) };
+    const spec: PodSpec = { ...oldSpec, containers: resizeContainers(oldSpec.containers, requestedSpec.containers) };
     if (oldSpec.initContainers !== undefined)
-      spec.initContainers = resized(oldSpec.initContainers, requestedSpec.initContainers ?? []);
+      spec.initContainers = resizeContainers(oldSpec.initContainers, requestedSpec.initContainers ?? []);
     if (oldSpec.resources !== undefined) spec.resources = requestedSpec.resources ?? {};
     updatedPod.spec = spec;
     updatedPod.metadata.managedFields = sent.metadata.managedFields ?? [];
@@ -75,7 +75,7 @@ function containerListErrors(oldSpec: PodSpec, requestedSpec: PodSpec): FieldErr
   });
 }
 
-function resized(oldContainers: readonly Container[], requestedContainers: readonly Container[]): Container[] {
+function resizeContainers(oldContainers: readonly Container[], requestedContainers: readonly Container[]): Container[] {
   return oldContainers.map((container) => {
     const same = requestedContainers.find(({ name }) => name === container.name);
     if (same === undefined) return container;

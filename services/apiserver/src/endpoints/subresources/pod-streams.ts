@@ -69,7 +69,7 @@ export async function servePortForward(
     throw statusErrors.badRequest(`ports: at most ${portsMax}, each from 1 to 65535`);
   assertUpgradable(request);
   const kubelet = await dialKubelet(request, pod, context, tls);
-  const dial = (port: number) => kubelet.port(kubeletPodRef(pod), port);
+  const dial = (port: number) => kubelet.forwardPort(kubeletPodRef(pod), port);
   const close = () => kubelet.close();
   return { ...upgraded, upgrade: { type: 'portForward', ports, dial, close } };
 }

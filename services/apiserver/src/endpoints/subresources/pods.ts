@@ -62,7 +62,7 @@ export async function createBinding(request: ObjectCall): Promise<ApiReply> {
 async function bindPod(request: ObjectCall, object: JsonObject): Promise<void> {
   const { apiObjects, kind, subresource, namespace, name, world } = request;
   const binding = { kind, namespace, name, subresource };
-  const { body, scope } = await apiObjects.review(request.scope, binding, {
+  const { body, scope } = await apiObjects.admitRequestBody(request.scope, binding, {
     bodyKind: bindingKind,
     body: object,
   });
@@ -135,7 +135,7 @@ function checkLogOptions({ call, name }: ObjectCall): void {
 }
 
 /** GET pods/NAME/log: streams the log from the pod's kubelet. */
-export async function podLog(request: ObjectCall, context: WireContext, tls: TlsMaterial): Promise<ApiReply> {
+export async function servePodLog(request: ObjectCall, context: WireContext, tls: TlsMaterial): Promise<ApiReply> {
   const { call, apiObjects, namespace, name } = request;
   checkLogOptions(request);
   const pod = (await apiObjects.get({ kind: podKind, namespace, name })) as Pod;

@@ -20,7 +20,7 @@ import { textReply } from '../negotiate.js';
 import type { ObjectCall } from '../objects.js';
 import { dialKubelet } from './pods.js';
 
-interface Reference {
+interface ProxyReference {
   readonly scheme: 'http' | 'https';
   readonly name: string;
   /** Number or name. If it is empty, the first port is used. */
@@ -28,7 +28,7 @@ interface Reference {
 }
 
 /** `name`, `name:port` or `scheme:name:port`. */
-export function proxyReference(text: string): Reference {
+export function parseProxyReference(text: string): ProxyReference {
   const parts = text.split(':');
   const [first = '', second = '', third = ''] = parts;
   if (parts.length === 1) return { scheme: 'http', name: first, port: '' };
@@ -42,14 +42,14 @@ export function proxyReference(text: string): Reference {
  * pods/NAME/proxy/PATH, services/NAME/proxy/PATH, nodes/NAME/proxy/PATH:
  * forwards HTTP requests to the target.
  */
-export async function proxy(request: ObjectCall, context: WireContext, tls: TlsMaterial): Promise<ApiReply> {
+export async function serveProxy(request: ObjectCall, context: WireContext, tls: TlsMaterial): Promise<ApiReply> {
   const { call, kind, name } = request;
   const { prefix, rest } = splitProxyPath(call.path, kind);
   const search = call.search ?? searchOf(call.query);
   // Relative links of a page only work if its URL ends with a slash.
   if (rest === '' && (call.method === 'GET' || call.method === 'HEAD'))
     return textReply(301, '', { location: `${prefix}/${search}` });
-  const reference = proxyReference(name);
+  const reference = parseProxyReference(name);
   const urlParts = { path: `${rest || '/'}${search}`, prefix, scheme: reference.scheme };
   const resolveTarget = async (): Promise<Omit<ProxyTarget, keyof typeof urlParts> | ApiReply> => {
     if (kind === podKind) return connectToPod(request, reference, context, tls);
@@ -64,7 +64,7 @@ export type Target = Omit<ProxyTarget, 'path' | 'prefix' | 'scheme'>;
 
 async function connectToPod(
   request: ObjectCall,
-  { scheme, name, port }: Reference,
+  { scheme, name, port }: ProxyReference,
   context: WireContext,
   tls: TlsMaterial,
 ): Promise<Target> {
@@ -99,7 +99,7 @@ export async function throughKubelet(
   tls: TlsMaterial,
 ): Promise<Target> {
   const kubelet = await dialKubelet(request, pod, context, tls);
-  const stream = kubelet.port(kubeletPodRef(pod), port);
+  const stream = kubelet.forwardPort(kubeletPodRef(pod), port);
   return { host: pod.status?.podIP ?? pod.metadata.name, port, stream, done: () => kubelet.close() };
 }
 
@@ -110,7 +110,7 @@ export async function throughKubelet(
  */
 export async function connectToService(
   request: DialContext,
-  { name, port, podsOnly = false }: Pick<Reference, 'name' | 'port'> & { readonly podsOnly?: boolean },
+  { name, port, podsOnly = false }: Pick<ProxyReference, 'name' | 'port'> & { readonly podsOnly?: boolean },
   context: WireContext,
   tls: TlsMaterial,
 ): Promise<Target> {
@@ -165,7 +165,7 @@ function isPodIn(namespace: string, reference: ObjectReference | undefined): boo
  */
 async function proxyToNode(
   request: ObjectCall,
-  { name, port }: Reference,
+  { name, port }: ProxyReference,
   path: string,
   context: WireContext,
   tls: TlsMaterial,
@@ -180,7 +180,7 @@ async function proxyToNode(
   if (call.method !== 'GET') throw statusErrors.methodNotAllowed(nodeKind, call.method.toLowerCase());
   const kubelet = await openKubelet(node, { context, tls, call });
   try {
-    const { code, contentType, body } = await kubelet.page(path);
+    const { code, contentType, body } = await kubelet.httpGet(path);
     return { code, headers: { 'content-type': contentType }, body };
   } catch (error) {
     if (!(error instanceof WireError)) throw error;

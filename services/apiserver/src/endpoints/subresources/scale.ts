@@ -17,7 +17,7 @@ import {
   trackUpdate,
 } from '@kubelab/api';
 import type { ScalePaths } from '../../crd/scale-paths.js';
-import { decodePatched, patched } from '../../objects/patches.js';
+import { decodePatched, applyPlainPatch } from '../../objects/patches.js';
 import { checkNameMatchesUrl, checkPreconditions } from '../../objects/preconditions.js';
 import { scaleColumns } from '../../printers/scale-columns.js';
 import { tableOf } from '../../printers/table.js';
@@ -63,20 +63,20 @@ export async function scale(request: ObjectCall, getCustomPaths: CustomPaths): P
 
 function writeScale(request: ObjectCall, paths: ScalePaths, getCustomPaths: CustomPaths): Promise<KubeObject> {
   const { apiObjects, scope, kind } = request;
-  const pathIn = (apiVersion = '') => (getCustomPaths(kind.custom?.version?.(apiVersion) ?? kind) ?? paths).spec;
+  const replicasPathFor = (apiVersion = '') => (getCustomPaths(kind.custom?.version?.(apiVersion) ?? kind) ?? paths).spec;
   const applyScale = async (object: KubeObject) => {
     const old = scaleOf(object, paths);
-    old.metadata.managedFields = managedFieldsOfScale(object, pathIn);
+    old.metadata.managedFields = managedFieldsOfScale(object, replicasPathFor);
     if (getAt(object, paths.spec) === undefined) old.spec = { replicas: missingReplicasMarker };
     const sent = requestedScale(request, old);
     if (old.spec?.replicas === missingReplicasMarker && getAt(sent, builtInPaths.spec) === missingReplicasMarker)
       throw statusErrors.badRequest(`the spec replicas field ".${paths.spec.join('.')}" cannot be empty`);
     checkNameMatchesUrl(request, sent);
     checkPreconditions(request, object, sent.metadata);
-    const managedFields = managedFieldsFromScale(object, pathIn, sent);
+    const managedFields = managedFieldsFromScale(object, replicasPathFor, sent);
     // Webhooks see a Scale as a client does: without managedFields.
     for (const { metadata } of [sent, old]) delete metadata.managedFields;
-    const { body } = await apiObjects.review(scope, request, { bodyKind: scaleKind, body: sent, old });
+    const { body } = await apiObjects.admitRequestBody(scope, request, { bodyKind: scaleKind, body: sent, old });
     const replicas = Number(getAt(body, builtInPaths.spec) ?? 0);
     if (replicas < 0 && paths === builtInPaths) throw negativeReplicasError(request, replicas);
     setAt(object, paths.spec, replicas);
@@ -106,7 +106,7 @@ function requestedScale({ call, scope, world, kind }: ObjectCall, old: Scale): K
     patch.intent.metadata.name ||= old.metadata.name;
     return applyIntent({ ...context, force: patch.force }, old, deepClone(patch.intent));
   }
-  const patchedJson = patched(scaleKind, old, patch);
+  const patchedJson = applyPlainPatch(scaleKind, old, patch);
   const { object, unknownFields } = decodePatched(scaleKind, patchedJson, patch);
   patch.unknownFields(unknownFields, patchedJson);
   return tracked(object);

@@ -60,7 +60,7 @@ export async function createToken(
   );
   const metadata = isObject(object.metadata) ? object.metadata : {};
   checkMetadata(metadata, { namespace, name });
-  const { body } = await apiObjects.review(scope, request, { bodyKind: tokenRequestKind, body: object });
+  const { body } = await apiObjects.admitRequestBody(scope, request, { bodyKind: tokenRequestKind, body: object });
   const account = await getAccount(request, body.metadata.uid);
   const spec = readSpec(body.spec, tokens.config.audiences);
   const { boundRef: boundRef, requestedAudiences } = spec;

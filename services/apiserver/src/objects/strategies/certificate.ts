@@ -4,7 +4,7 @@ import {
   fieldErrors,
   isObject,
   type KubeObject,
-  pemBlocks,
+  parsePemBlocks,
   timestamp,
 } from '@kubelab/api';
 import type { Strategy } from '../strategy.js';
@@ -56,7 +56,7 @@ type PartialCsr = Partial<CertificateSigningRequest>;
 
 function certificateErrors({ status }: PartialCsr, old: PartialCsr): FieldError[] {
   if (status?.certificate === old.status?.certificate) return [];
-  const problem = pemBlocks(status?.certificate ?? '')
+  const problem = parsePemBlocks(status?.certificate ?? '')
     .map((block) => keyPairError(block))
     .find(Boolean);
   return problem === undefined ? [] : [fieldErrors.invalid('status.certificate', '<certificate data>', problem)];

@@ -37,14 +37,14 @@ export function addressCompanions(
 ): Companions {
   const [oldAddresses, newAddresses] = [clusterAddresses(oldService), clusterAddresses(newService)];
   const addedAddresses = newAddresses.filter((address) => !oldAddresses.includes(address));
-  const puts = newService === undefined ? [] : addedAddresses.map((address) => putIpAddress(world, newService, address));
+  const puts = newService === undefined ? [] : addedAddresses.map((address) => buildPutOperation(world, newService, address));
   const deletes = oldAddresses
     .filter((address) => !newAddresses.includes(address))
     .map((address): Operation => ({ type: 'deleteRange', key: keyOf(address) }));
   return { compare: addedAddresses.map(absentCondition), operations: [...puts, ...deletes] };
 }
 
-function putIpAddress(world: World, { metadata: { namespace, name } }: Service, address: string): Operation {
+function buildPutOperation(world: World, { metadata: { namespace, name } }: Service, address: string): Operation {
   const labels = {
     'ipaddress.kubernetes.io/ip-family': ipFamilyOf(address) ?? '',
     'ipaddress.kubernetes.io/managed-by': 'ipallocator.k8s.io',
@@ -78,7 +78,7 @@ export function ipAddressRepairController(dependencies: CheckDependencies): Chec
           result: 'equal',
           number: revision,
         };
-        const success = [putIpAddress(world, service, address)];
+        const success = [buildPutOperation(world, service, address)];
         await withStatusErrors(
           storage.store.txn({ compare: [serviceUnchanged, absentCondition(address)], success, failure: [] }),
         );

@@ -1,6 +1,6 @@
 import { createPublicKey, type KeyObject, X509Certificate } from 'node:crypto';
-import { type FieldError, fieldErrors, type PodCertificateRequest, pemBlocks } from '@kubelab/api';
-import { csrProblem, requestedKey } from '@kubelab/pki';
+import { type FieldError, fieldErrors, type PodCertificateRequest, parsePemBlocks } from '@kubelab/api';
+import { csrProblem, csrPublicKey } from '@kubelab/pki';
 import { keyPairError } from './key-pair.js';
 
 const minuteMs = 60_000;
@@ -17,13 +17,13 @@ export async function requestErrors(
   nowMs: number,
 ): Promise<FieldError[]> {
   const { stubPKCS10Request: stub } = request.spec;
-  const readPublicKey = async () => createPublicKey(await requestedKey(stub));
+  const readPublicKey = async () => createPublicKey(await csrPublicKey(stub));
   if (old === undefined) {
     const problem = (await csrProblem(stub)) ?? keyTypeError(await readPublicKey());
     return problem === undefined ? [] : [fieldErrors.invalid('spec.stubPKCS10Request', omittedValue, problem)];
   }
   if (old.status?.conditions !== undefined || request.status?.conditions?.[0]?.type !== 'Issued') return [];
-  const blocks = pemBlocks(Buffer.from(request.status.certificateChain ?? '').toString('base64'));
+  const blocks = parsePemBlocks(Buffer.from(request.status.certificateChain ?? '').toString('base64'));
   const chainErrors = (problem: string) => [fieldErrors.invalid('status.certificateChain', omittedValue, problem)];
   if (blocks[0] === undefined)
     return chainErrors('issued certificate chain must contain at least one certificate');

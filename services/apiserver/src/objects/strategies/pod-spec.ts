@@ -41,7 +41,7 @@ export function mergeLabelKeys(
     for (const term of rules?.preferredDuringSchedulingIgnoredDuringExecution ?? [])
       terms.push(term.podAffinityTerm);
   }
-  const requirements = (operator: string, keys: readonly string[] = []) =>
+  const buildRequirements = (operator: string, keys: readonly string[] = []) =>
     keys.flatMap((key) => {
       const value = getField(labels, key);
       return value === undefined ? [] : [{ key, operator, values: [value] }];
@@ -50,8 +50,8 @@ export function mergeLabelKeys(
     if (labelSelector !== undefined)
       labelSelector.matchExpressions = [
         ...(labelSelector.matchExpressions ?? []),
-        ...requirements('In', matchLabelKeys),
-        ...requirements('NotIn', mismatchLabelKeys),
+        ...buildRequirements('In', matchLabelKeys),
+        ...buildRequirements('NotIn', mismatchLabelKeys),
       ];
 }
 

@@ -50,11 +50,11 @@ export const podStrategy: Strategy = {
     for (const condition of status.conditions ?? [])
       if (oldGenerations.get(condition.type)) condition.observedGeneration ??= oldGenerations.get(condition.type);
   },
-  decideDelete: (object, requested) => {
+  decideDelete: (object, requestedSeconds) => {
     const { spec, status } = object as Pod;
     const unscheduled = (spec?.nodeName ?? '') === '';
     const isFinished = status?.phase === 'Succeeded' || status?.phase === 'Failed';
-    const gracePeriod = requested ?? spec?.terminationGracePeriodSeconds ?? 30;
+    const gracePeriod = requestedSeconds ?? spec?.terminationGracePeriodSeconds ?? 30;
     // An unscheduled or finished pod has no running containers, so it needs no grace period.
     return { graceSeconds: unscheduled || isFinished ? 0 : Math.max(0, gracePeriod), isRemovalBlocked: false };
   },

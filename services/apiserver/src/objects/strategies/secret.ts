@@ -1,4 +1,4 @@
-import { pemBlocks, type Secret } from '@kubelab/api';
+import { parsePemBlocks, type Secret } from '@kubelab/api';
 import type { Strategy } from '../strategy.js';
 import { keyPairError } from './key-pair.js';
 
@@ -6,8 +6,8 @@ import { keyPairError } from './key-pair.js';
 export const secretStrategy: Strategy = {
   warnings: ({ type: secretType, data = {} }: Secret) => {
     if (secretType !== 'kubernetes.io/tls') return [];
-    const certificate = pemBlocks(data['tls.crt'] ?? '').find(({ type }) => type === 'CERTIFICATE');
-    const key = pemBlocks(data['tls.key'] ?? '').find(({ type }) => type.endsWith('PRIVATE KEY'));
+    const certificate = parsePemBlocks(data['tls.crt'] ?? '').find(({ type }) => type === 'CERTIFICATE');
+    const key = parsePemBlocks(data['tls.key'] ?? '').find(({ type }) => type.endsWith('PRIVATE KEY'));
     const problem = certificate && key && keyPairError(certificate, key);
     return problem === undefined ? [] : [problem];
   },

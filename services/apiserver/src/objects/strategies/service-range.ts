@@ -40,10 +40,10 @@ export class ServiceRange {
 
   /** Whether a Service may have the address. */
   serves(address: string): boolean {
-    const parsed = parseIp(address);
-    if (parsed === undefined || !containsIp(this.#cidr, parsed)) return false;
-    const isNetworkAddress = parsed.bits === networkOf(this.#cidr).bits;
-    return !isNetworkAddress && (this.family === 'IPv6' || formatIp(parsed) !== this.addressAt(sizeOfCidr(this.#cidr) - 1));
+    const ip = parseIp(address);
+    if (ip === undefined || !containsIp(this.#cidr, ip)) return false;
+    const isNetworkAddress = ip.bits === networkOf(this.#cidr).bits;
+    return !isNetworkAddress && (this.family === 'IPv6' || formatIp(ip) !== this.addressAt(sizeOfCidr(this.#cidr) - 1));
   }
 
   /** The positions from which Services get an address automatically. */

@@ -174,8 +174,8 @@ export class ServiceAllocator {
     const { ports = [] } = spec;
     const errors: FieldError[] = [];
     const hasNodePorts = spec.type === 'NodePort' || spec.type === 'LoadBalancer';
-    const requested = ports.filter(({ nodePort = 0 }) => nodePort !== 0);
-    const nodePortByPort = new Map(requested.map(({ port, nodePort }) => [port, nodePort ?? 0]));
+    const explicitPorts = ports.filter(({ nodePort = 0 }) => nodePort !== 0);
+    const nodePortByPort = new Map(explicitPorts.map(({ port, nodePort }) => [port, nodePort ?? 0]));
     const chosenPorts = new Set(nodePortByPort.values());
 
     for (const [index, port] of ports.entries()) {
@@ -293,7 +293,7 @@ export class ServiceAllocator {
     const findFreeIn = async (range: ServiceRange): Promise<string | undefined> => {
       const { first, count } = range.dynamicBand;
       for (;;) {
-        const freeIndex = count > 0 ? this.#pick(count, (index) => !taken.has(range.addressAt(first + index))) : undefined;
+        const freeIndex = count > 0 ? this.#findFreeIndex(count, (index) => !taken.has(range.addressAt(first + index))) : undefined;
         if (freeIndex === undefined) return undefined;
         const address = range.addressAt(first + freeIndex);
         if (range.serves(address) && !(await this.#isTaken(`${ipAddressObjectPrefix}${address}`))) return address;
@@ -307,25 +307,25 @@ export class ServiceAllocator {
     return address;
   }
 
-  /** Returns the first free preferred port if `prefers` is set, and otherwise a random free port. */
-  async #findFreePort(chosenPorts: ReadonlySet<number>, prefers: boolean): Promise<number> {
+  /** Returns the first free preferred port if `usePreferred` is set, and otherwise a random free port. */
+  async #findFreePort(chosenPorts: ReadonlySet<number>, usePreferred: boolean): Promise<number> {
     const { preferred, reserved } = this.#nodePortPolicy;
     const taken = await this.#readAllocations(portPrefix);
     const isFree = (port: number) =>
       !taken.has(String(port)) && !chosenPorts.has(port) && !reserved.includes(port);
-    const first = prefers ? preferred.find(isFree) : undefined;
+    const first = usePreferred ? preferred.find(isFree) : undefined;
     if (first !== undefined) return first;
     const { first: nodePortMin, last: nodePortMax } = this.#nodePortPolicy.range ?? nodePortRangeDefault;
     const count = nodePortMax - nodePortMin + 1;
     const freeIndex =
-      this.#pick(count, (index) => isFree(nodePortMin + index) && !preferred.includes(nodePortMin + index)) ??
-      this.#pick(count, (index) => isFree(nodePortMin + index));
+      this.#findFreeIndex(count, (index) => isFree(nodePortMin + index) && !preferred.includes(nodePortMin + index)) ??
+      this.#findFreeIndex(count, (index) => isFree(nodePortMin + index));
     if (freeIndex === undefined) throw statusErrors.internal('failed to allocate a nodePort: range is full');
     return nodePortMin + freeIndex;
   }
 
   /** Returns the first free position after a random start. */
-  #pick(count: number, isFree: (index: number) => boolean): number | undefined {
+  #findFreeIndex(count: number, isFree: (index: number) => boolean): number | undefined {
     const start = this.#world.random.int(count);
     for (let step = 0; step < count; step += 1) {
       const index = (start + step) % count;

@@ -1,12 +1,12 @@
 import { X509Certificate } from 'node:crypto';
-import { type ClusterTrustBundle, fieldErrors, type PemBlock, pemBlocks } from '@kubelab/api';
+import { type ClusterTrustBundle, fieldErrors, type PemBlock, parsePemBlocks } from '@kubelab/api';
 import type { Strategy } from '../strategy.js';
 import { isOpenSslError } from './key-pair.js';
 
 /** Validates that a ClusterTrustBundle contains only distinct CA certificates. */
 export const trustBundleStrategy: Strategy = {
   validate: ({ spec }: ClusterTrustBundle) =>
-    bundleErrors(pemBlocks(Buffer.from(spec.trustBundle).toString('base64'))).map((problem) =>
+    bundleErrors(parsePemBlocks(Buffer.from(spec.trustBundle).toString('base64'))).map((problem) =>
       fieldErrors.invalid('spec.trustBundle', '<value omitted>', problem),
     ),
 };
@@ -18,8 +18,8 @@ function bundleErrors(blocks: readonly PemBlock[]): string[] {
   const indicesByPem = new Map<string, number[]>();
   for (const [index, { text }] of blocks.entries())
     indicesByPem.set(text, [...(indicesByPem.get(text) ?? []), index]);
-  const repeated = [...indicesByPem.values()].filter(({ length }) => length > 1);
-  return repeated.map((indices) => `duplicate trust anchor (indices [${indices.join(' ')}])`);
+  const duplicates = [...indicesByPem.values()].filter(({ length }) => length > 1);
+  return duplicates.map((indices) => `duplicate trust anchor (indices [${indices.join(' ')}])`);
 }
 
 function anchorError({ type, hasHeaders, text }: PemBlock): string | undefined {

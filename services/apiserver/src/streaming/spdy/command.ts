@@ -48,14 +48,14 @@ export async function relayCommandOverSpdy(
       const channel = channelByStreamId.get(id);
       if (channel === channels.stdin) kubelet.send({ head: { channel, end: true }, payload: noBytes });
     },
-    reset: () => {},
+    onReset: () => {},
   });
   const timer = world.timers.setTimeout(() => transport.close(), openTimeoutMs);
   const connectionDone = connection.run().finally(() => upgrade.close());
   try {
     await Promise.race([allOpen, connectionDone]);
     timer.cancel();
-    await relay(kubelet, streamsByChannel);
+    await relayOutput(kubelet, streamsByChannel);
     for (const stream of streamsByChannel.values()) await stream.end();
   } finally {
     timer.cancel();
@@ -64,7 +64,7 @@ export async function relayCommandOverSpdy(
   await connectionDone;
 }
 
-async function relay(
+async function relayOutput(
   kubelet: Extract<Upgrade, { type: 'command' }>['stream'],
   streamsByChannel: ReadonlyMap<number, SpdyStream>,
 ): Promise<void> {

@@ -28,7 +28,7 @@ export interface SpdyHandlers {
   onData(stream: SpdyStream, payload: Uint8Array): Promise<void> | void;
   /** The client has closed its side of the stream. */
   onEnd(stream: SpdyStream): void;
-  reset(stream: SpdyStream): void;
+  onReset(stream: SpdyStream): void;
 }
 
 export interface SpdyStream {
@@ -67,7 +67,7 @@ export class SpdyConnection {
         for (const frame of reader.push(chunk)) await this.#handleFrame(frame);
     } finally {
       this.#codec.close();
-      for (const stream of this.#streams.values()) this.#handlers.reset(stream);
+      for (const stream of this.#streams.values()) this.#handlers.onReset(stream);
       this.#streams.clear();
       this.#transport.close();
     }
@@ -82,7 +82,7 @@ export class SpdyConnection {
         // The stream was reset while this frame was in flight.
         if (stream === undefined || stream.remoteClosed) return;
         if (frame.payload.length > 0) await this.#handlers.onData(stream, frame.payload);
-        if (frame.fin) this.#remoteEnd(stream);
+        if (frame.fin) this.#handleRemoteEnd(stream);
         return;
       }
       case 'headers':
@@ -93,7 +93,7 @@ export class SpdyConnection {
         const stream = this.#streams.get(frame.stream);
         if (stream === undefined) return;
         this.#streams.delete(frame.stream);
-        this.#handlers.reset(stream);
+        this.#handlers.onReset(stream);
         return;
       }
       case 'ping':
@@ -113,7 +113,7 @@ export class SpdyConnection {
     this.#streams.set(id, stream);
     await this.#transport.write(synReplyFrame(id, await this.#codec.encode(new Map())));
     this.#handlers.onOpen(stream);
-    if (fin) this.#remoteEnd(stream);
+    if (fin) this.#handleRemoteEnd(stream);
   }
 
   #createStream(id: number, headers: Headers): OpenStream {
@@ -137,7 +137,7 @@ export class SpdyConnection {
     };
   }
 
-  #remoteEnd(stream: OpenStream): void {
+  #handleRemoteEnd(stream: OpenStream): void {
     if (stream.remoteClosed) return;
     stream.remoteClosed = true;
     if (stream.localClosed()) this.#streams.delete(stream.id);

@@ -21,7 +21,7 @@ export async function portForwardOverSpdy(
   upgrade: Extract<Upgrade, { type: 'portForward' }>,
 ): Promise<void> {
   const pairs = new Map<string, StreamPair>();
-  const pairFor = (stream: SpdyStream): StreamPair => {
+  const getOrCreatePair = (stream: SpdyStream): StreamPair => {
     const id = stream.headers.get('requestid') ?? `${stream.id}`;
     const pair = pairs.get(id) ?? {};
     pairs.set(id, pair);
@@ -30,7 +30,7 @@ export async function portForwardOverSpdy(
   const removePair = (stream: SpdyStream) => pairs.delete(stream.headers.get('requestid') ?? `${stream.id}`);
   const connection = new SpdyConnection(transport, {
     onOpen: (stream) => {
-      const pair = pairFor(stream);
+      const pair = getOrCreatePair(stream);
       if (stream.headers.get('streamtype') === 'error') pair.errorStream = stream;
       else pair.dataStream = stream;
       const { dataStream, errorStream } = pair;
@@ -38,10 +38,10 @@ export async function portForwardOverSpdy(
       const port = Number(dataStream.headers.get('port'));
       const kubeletStream = upgrade.dial(port);
       pair.kubeletStream = kubeletStream;
-      void relay(kubeletStream, dataStream, errorStream, port).finally(() => removePair(dataStream));
+      void relayToClient(kubeletStream, dataStream, errorStream, port).finally(() => removePair(dataStream));
     },
     onData: async (stream, payload) => {
-      const { kubeletStream, dataStream } = pairFor(stream);
+      const { kubeletStream, dataStream } = getOrCreatePair(stream);
       if (kubeletStream === undefined || dataStream !== stream) return;
       kubeletStream.send({ head: null, payload });
       if (kubeletStream.queuedBytes > queuedBytesMax) await kubeletStream.writable();
@@ -50,7 +50,7 @@ export async function portForwardOverSpdy(
       const pair = pairs.get(stream.headers.get('requestid') ?? '');
       if (pair?.dataStream === stream) pair.kubeletStream?.end();
     },
-    reset: (stream) => {
+    onReset: (stream) => {
       const pair = pairs.get(stream.headers.get('requestid') ?? '');
       pair?.kubeletStream?.fail(new WireError('canceled', 'the client closed the connection'));
       removePair(stream);
@@ -63,7 +63,7 @@ export async function portForwardOverSpdy(
   }
 }
 
-async function relay(kubeletStream: WireStream, dataStream: SpdyStream, errorStream: SpdyStream, port: number): Promise<void> {
+async function relayToClient(kubeletStream: WireStream, dataStream: SpdyStream, errorStream: SpdyStream, port: number): Promise<void> {
   try {
     for await (const { payload } of kubeletStream) if (payload.length > 0) await dataStream.write(payload);
   } catch (failure) {

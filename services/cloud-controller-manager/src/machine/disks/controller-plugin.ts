@@ -7,7 +7,7 @@ import {
   createIdentityService,
   type VolumeCapability,
 } from '@kubelab/wire/csi';
-import { GrpcError, grpcCode, required } from '@kubelab/wire/grpc';
+import { GrpcError, grpcCode, requireFields } from '@kubelab/wire/grpc';
 import type { DiskFolder, DiskRecord } from './folder.adapter.js';
 
 const defaultSizeBytes = 2 ** 30;
@@ -28,14 +28,14 @@ export function createDiskController(disks: DiskStore, hasNode: (name: string) =
     }),
     createVolume: (request) => createVolume(disks, request),
     deleteVolume: async ({ volumeId }) => {
-      required({ volumeId });
+      requireFields({ volumeId });
       if (!isDiskName(volumeId)) return {};
       await assertDetached(disks, volumeId, 'deleted');
       await disks.remove(volumeId);
       return {};
     },
     controllerPublishVolume: async ({ volumeId, nodeId, volumeCapability }) => {
-      required({ volumeId, nodeId, volumeCapability });
+      requireFields({ volumeId, nodeId, volumeCapability });
       await requireDisk(disks, volumeId);
       if (!isDiskName(nodeId) || !hasNode(nodeId))
         throw new GrpcError(notFound, `there is no node ${nodeId}`);
@@ -48,7 +48,7 @@ export function createDiskController(disks: DiskStore, hasNode: (name: string) =
       );
     },
     controllerUnpublishVolume: async ({ volumeId, nodeId }) => {
-      required({ volumeId });
+      requireFields({ volumeId });
       const attachedNode = isDiskName(volumeId) ? await disks.attachedNodeOf(volumeId) : undefined;
       if (attachedNode === undefined || (nodeId !== '' && nodeId !== attachedNode)) return {};
       if (await disks.detach(volumeId, attachedNode)) return {};
@@ -56,14 +56,14 @@ export function createDiskController(disks: DiskStore, hasNode: (name: string) =
       throw new GrpcError(grpcCode.unavailable, message);
     },
     validateVolumeCapabilities: async ({ volumeId, volumeCapabilities }) => {
-      required({ volumeId, volumeCapabilities });
+      requireFields({ volumeId, volumeCapabilities });
       await requireDisk(disks, volumeId);
       const message = unsupportedReason(volumeCapabilities);
       return message === undefined ? { confirmed: { volumeCapabilities } } : { message };
     },
     listVolumes: (request) => listVolumes(disks, request),
     controllerExpandVolume: async ({ volumeId, capacityRange }) => {
-      required({ volumeId, capacityRange });
+      requireFields({ volumeId, capacityRange });
       const record = await requireDisk(disks, volumeId);
       const capacityBytes = Math.max(record.capacityBytes, chooseSize(capacityRange));
       await disks.save(volumeId, { ...record, capacityBytes });
@@ -76,12 +76,12 @@ type RequestOf<Name extends keyof ControllerPlugin> = Parameters<NonNullable<Con
 
 async function createVolume(disks: DiskStore, request: RequestOf<'createVolume'>) {
   const { name, volumeCapabilities, capacityRange, volumeContentSource: contentSource } = request;
-  required({ name, volumeCapabilities });
-  const [parameter] = Object.keys({ ...request.parameters, ...request.mutableParameters });
+  requireFields({ name, volumeCapabilities });
+  const [firstParameter] = Object.keys({ ...request.parameters, ...request.mutableParameters });
   const rejectionReason =
-    parameter === undefined
+    firstParameter === undefined
       ? unsupportedReason(volumeCapabilities)
-      : `parameter "${parameter}" is not supported`;
+      : `parameter "${firstParameter}" is not supported`;
   if (rejectionReason !== undefined) throw new GrpcError(invalidArgument, rejectionReason);
   if (contentSource?.snapshot !== undefined)
     throw new GrpcError(invalidArgument, 'snapshots are not supported');

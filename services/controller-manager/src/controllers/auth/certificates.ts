@@ -49,13 +49,13 @@ const isDecided = ({ status }: Csr): boolean =>
  * Returns why a signer rejects a request (Kubernetes' reference "Certificate Signing Requests"),
  * or undefined if it accepts it.
  */
-export function rejectionReason(
+export function findRejectionReason(
   signerName: string,
-  requested: RequestedCertificate,
+  parsedRequest: RequestedCertificate,
   usages: readonly string[],
 ): string | undefined {
   if (signerName !== clientSigner)
-    return findNodeRejectionReason(signerName === servingSigner, requested, usages);
+    return findNodeRejectionReason(signerName === servingSigner, parsedRequest, usages);
   const invalidUsage = usages.find(
     (usage) => !['digital signature', 'key encipherment', 'client auth'].includes(usage),
   );
@@ -67,10 +67,10 @@ export function rejectionReason(
 
 function findNodeRejectionReason(
   isServer: boolean,
-  requested: RequestedCertificate,
+  parsedRequest: RequestedCertificate,
   usages: readonly string[],
 ): string | undefined {
-  const { commonName, organizations, dnsNames, ipAddresses, otherNames } = requested;
+  const { commonName, organizations, dnsNames, ipAddresses, otherNames } = parsedRequest;
   if (organizations.length !== 1 || organizations[0] !== 'system:nodes')
     return 'subject organization is not system:nodes';
   if (isServer && dnsNames.length + ipAddresses.length === 0) return 'DNS or IP subjectAltName is required';
@@ -102,13 +102,13 @@ export const certificateApprover: Controller = {
         request.spec.signerName !== kubeletClientSigner
       )
         return undefined;
-      const requested = await readRequest(pemOf(request));
+      const parsedRequest = await readRequest(pemOf(request));
       if (
-        requested === undefined ||
-        rejectionReason(kubeletClientSigner, requested, request.spec.usages ?? []) !== undefined
+        parsedRequest === undefined ||
+        findRejectionReason(kubeletClientSigner, parsedRequest, request.spec.usages ?? []) !== undefined
       )
         return undefined;
-      const isSelfRequest = request.spec.username === requested.commonName;
+      const isSelfRequest = request.spec.username === parsedRequest.commonName;
       const subresources = [...(isSelfRequest ? ['selfnodeclient'] : []), 'nodeclient'];
       for (const subresource of subresources) {
         if (!(await isRequesterAuthorized(context, request, subresource, callContext))) continue;
@@ -185,11 +185,11 @@ export const certificateSigner: Controller = {
       const { usages = [], signerName, expirationSeconds } = request.spec;
       const { world } = context;
       const nowMs = world.clock.nowMs();
-      const requested = await readRequest(pemOf(request));
+      const parsedRequest = await readRequest(pemOf(request));
       const rejection =
-        requested === undefined
+        parsedRequest === undefined
           ? 'the request cannot be read'
-          : rejectionReason(signerName, requested, usages);
+          : findRejectionReason(signerName, parsedRequest, usages);
       const client = context.client.for<Csr>(certificateRequestKind);
       if (rejection !== undefined) {
         const condition = { type: 'Failed', status: 'True', reason: 'SignerValidationFailure', message: rejection };

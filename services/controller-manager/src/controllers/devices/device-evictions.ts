@@ -42,14 +42,14 @@ export async function evictFromDevices(
   const rules = servesKind(world, taintRuleKind)
     ? context.informer<DeviceTaintRule>(taintRuleKind).list()
     : [];
-  const published = publishedTaints(context.informer<ResourceSlice>(resourceSliceKind).list());
+  const driverTaints = collectDriverTaints(context.informer<ResourceSlice>(resourceSliceKind).list());
   const uses = listDeviceUses(context);
   const evictionTimesMs = new Map<Pod, number>();
   for (const { pod, device } of uses) {
     const ruleTaints = rules.filter((rule) => taintsDevice(rule, device)).map(({ spec }) => spec.taint);
     for (const taint of [
       ...ruleTaints,
-      ...(published.get(`${device.driver}/${device.pool}/${device.device}`) ?? []),
+      ...(driverTaints.get(`${device.driver}/${device.pool}/${device.device}`) ?? []),
     ])
       evictionTimesMs.set(pod, Math.min(evictionTimesMs.get(pod) ?? never, toleratedUntilMs(device, taint)));
   }
@@ -80,7 +80,7 @@ function listDeviceUses(context: ControllerContext): DeviceUse[] {
 }
 
 /** Returns the taints by `DRIVER/POOL/DEVICE`. Later generations of a pool replace earlier ones. */
-function publishedTaints(slices: readonly ResourceSlice[]): Map<string, DeviceTaint[] | undefined> {
+function collectDriverTaints(slices: readonly ResourceSlice[]): Map<string, DeviceTaint[] | undefined> {
   const generationOf = ({ spec }: ResourceSlice) => Number(spec.pool.generation ?? 0);
   return new Map(
     slices
@@ -115,11 +115,11 @@ async function reportProgress(
   );
   const affectedPodCount = new Set(affectedUses.map(({ pod }) => pod)).size;
   const isNoExecute = rule.spec.taint.effect === taint.effect;
-  const progress = affectedPodCount > 0 ? 'PodsPendingEviction' : 'Completed';
+  const progressReason = affectedPodCount > 0 ? 'PodsPendingEviction' : 'Completed';
   const condition = {
     type: 'EvictionInProgress',
     status: isNoExecute && affectedPodCount > 0 ? 'True' : 'False',
-    reason: isNoExecute ? progress : 'NoEffect',
+    reason: isNoExecute ? progressReason : 'NoEffect',
     message: `Pods that ${isNoExecute ? 'await their eviction' : 'the effect NoExecute would evict'}: ${affectedPodCount}`,
     observedGeneration: rule.metadata.generation,
     lastTransitionTime: '',

@@ -6,7 +6,7 @@ import {
   podKind,
   type ResourceResourceClaim as ResourceClaim,
   type ResourceClaimTemplate,
-  resourceClaimSource,
+  resolveResourceClaim,
   withReservation,
 } from '@kubelab/api';
 import type { CallContext } from '@kubelab/client';
@@ -20,7 +20,7 @@ const prefixLengthMax = 57;
 
 export function claimKeysOf(pod: Pod): string[] {
   return (pod.spec?.resourceClaims ?? [])
-    .flatMap((entry) => resourceClaimSource(pod, entry)?.resourceClaimName ?? [])
+    .flatMap((entry) => resolveResourceClaim(pod, entry)?.resourceClaimName ?? [])
     .map((name) => `${pod.metadata.namespace}/${name}`);
 }
 
@@ -28,10 +28,10 @@ export function claimKeysOf(pod: Pod): string[] {
  * Creates a pod's missing ResourceClaims from their templates. For a pod that bypassed the scheduler, it also
  * reserves the allocated claims.
  */
-export async function provideClaims(context: ControllerContext, pod: Pod, callContext: CallContext): Promise<void> {
+export async function ensurePodClaims(context: ControllerContext, pod: Pod, callContext: CallContext): Promise<void> {
   const claims = context.informer<ResourceClaim>(resourceClaimKind);
   const entriesWithoutClaim = (pod.spec?.resourceClaims ?? []).filter((entry) => {
-    const source = resourceClaimSource(pod, entry);
+    const source = resolveResourceClaim(pod, entry);
     if (source === undefined) return true;
     // Nothing is created for an entry that names its claim directly, or that needs no claim.
     if (source === entry || source.resourceClaimName === undefined) return false;
@@ -94,7 +94,7 @@ async function createClaim(context: ControllerContext, pod: Pod, entry: PodResou
   const metadata = {
     namespace,
     name: '',
-    generateName: prefixOf([pod.metadata.name, entry.name]),
+    generateName: buildNamePrefix([pod.metadata.name, entry.name]),
     labels: template.metadata?.labels ?? {},
     annotations: { ...template.metadata?.annotations, [entryAnnotation]: entry.name },
     ownerReferences: [controllerReference(podKind, pod)],
@@ -111,7 +111,7 @@ async function createClaim(context: ControllerContext, pod: Pod, entry: PodResou
 /**
  * Joins names into a `generateName` prefix. If the prefix is too long, each name is truncated proportionally.
  */
-function prefixOf(names: readonly string[]): string {
+function buildNamePrefix(names: readonly string[]): string {
   const whole = `${names.join('-')}-`;
   if (whole.length <= prefixLengthMax) return whole;
   return names.map((name) => name.slice(0, (name.length * prefixLengthMax) / whole.length)).join('-');

@@ -10,7 +10,7 @@ import { ignoringNotFound } from '../../common/claim.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { claimTemplateKind, resourceClaimKind } from '../../kinds.js';
 import { controllerOf } from '../../owners.js';
-import { claimKeysOf, provideClaims } from './pod-claims.js';
+import { claimKeysOf, ensurePodClaims } from './pod-claims.js';
 
 /** Whether the pod will never use a device again. */
 function isPodDone({ metadata, spec, status }: Pod): boolean {
@@ -49,9 +49,9 @@ export const resourceClaimController: Controller = {
       const [kind, name = ''] = key.split(' ');
       const pod = kind === 'pod' ? pods.get(name) : undefined;
       if (pod !== undefined && pod.metadata.deletionTimestamp === undefined && !isPodDone(pod))
-        await provideClaims(context, pod, callContext);
+        await ensurePodClaims(context, pod, callContext);
       const claim = kind === 'claim' ? claims.get(name) : undefined;
-      if (claim !== undefined) await ignoringNotFound(release(context, claim, callContext));
+      if (claim !== undefined) await ignoringNotFound(releaseClaim(context, claim, callContext));
       return undefined;
     };
   },
@@ -61,7 +61,7 @@ export const resourceClaimController: Controller = {
  * Removes the reservations of pods that are done. When no reservation remains, the claim's devices are
  * deallocated.
  */
-async function release(context: ControllerContext, claim: ResourceClaim, callContext: CallContext): Promise<void> {
+async function releaseClaim(context: ControllerContext, claim: ResourceClaim, callContext: CallContext): Promise<void> {
   const client = context.client.for<ResourceClaim>(resourceClaimKind);
   const { namespace, uid, finalizers = [], deletionTimestamp } = claim.metadata;
   const currentConsumers = claim.status?.reservedFor ?? [];

@@ -60,8 +60,8 @@ async function reconcile(
   if (cronJob?.spec === undefined) return undefined;
   const { deletionTimestamp } = cronJob.metadata;
   const jobs = await listOwnedJobs(context, cronJob, callContext);
-  const removed = await pruneHistory(context, cronJob, jobs, callContext);
-  const { status, jobEvents, unexpected } = computeStatus(cronJob, jobs, removed);
+  const prunedJobs = await pruneHistory(context, cronJob, jobs, callContext);
+  const { status, jobEvents, unexpected } = computeStatus(cronJob, jobs, prunedJobs);
   for (const { metadata } of unexpected) {
     const message = `Saw a job that the controller did not create or forgot: ${metadata.name}`;
     recordEvent(context, cronJob, 'Warning', 'UnexpectedJob', message);
@@ -147,7 +147,7 @@ function scheduleOf(context: ControllerContext, cronJob: CronJob): Schedule | un
 function computeStatus(
   cronJob: CronJob,
   jobs: readonly Job[],
-  removed: readonly Job[],
+  prunedJobs: readonly Job[],
 ): {
   readonly status: CronJobStatus;
   readonly jobEvents: readonly (readonly [reason: string, message: string])[];
@@ -167,7 +167,7 @@ function computeStatus(
     const isScheduledJob = activeReference !== undefined || annotations?.[scheduledAnnotation] !== undefined;
     if (type === undefined && isScheduledJob) active.push(activeReference ?? referenceTo(job));
     else if (type === undefined) unexpected.push(job);
-    else if (activeReference !== undefined && !removed.includes(job))
+    else if (activeReference !== undefined && !prunedJobs.includes(job))
       jobEvents.push(['SawCompletedJob', `Saw completed job: ${name}, condition: ${type}`]);
     if (type === 'Complete')
       successMs = Math.max(successMs, Date.parse(job.status?.completionTime ?? '1970-01-01T00:00:00Z'));
@@ -399,10 +399,10 @@ async function pruneHistory(
     );
     return finishedJobs.sort(byStart).slice(0, Math.max(0, finishedJobs.length - limit));
   };
-  const removed = [
+  const prunedJobs = [
     ...findExcessJobs('Complete', successfulJobsHistoryLimit),
     ...findExcessJobs('Failed', failedJobsHistoryLimit),
   ];
-  for (const job of removed) await removeJob(context, cronJob, job, callContext);
-  return removed;
+  for (const job of prunedJobs) await removeJob(context, cronJob, job, callContext);
+  return prunedJobs;
 }

@@ -17,13 +17,13 @@ const concurrentPatchesMax = 20;
 export interface PodAccounting {
   readonly status: JobStatus;
   /** The pods whose finalizer may be removed after this status was written. */
-  readonly release: readonly Pod[];
+  readonly podsToRelease: readonly Pod[];
   /** The pods that have newly finished. */
   readonly finishedPods: readonly Pod[];
   /**
    * Failed pods by index. Each is counted only after its replacement has inherited the index's failure count.
    */
-  readonly retried: ReadonlyMap<number, Pod>;
+  readonly failedByIndex: ReadonlyMap<number, Pod>;
 }
 
 /** The condition of a job that is about to end. */
@@ -55,19 +55,19 @@ export function countPods(job: Job, pods: readonly Pod[], endingCondition?: Endi
     isSucceeded(pod) || (isFailed(job, pod) && !(endingCondition === 'SuccessCriteriaMet' && isTerminating(pod)));
   const finishedPods = tracked.filter((pod) => isNew(pod) && isFinished(pod));
   const indexAccounting = isIndexed(job.spec) ? countIndexes(job, finishedPods, pods.filter(isActive)) : undefined;
-  const retried = indexAccounting?.retried ?? new Map<number, Pod>();
+  const failedByIndex = indexAccounting?.failedByIndex ?? new Map<number, Pod>();
   const releasesAll = endingCondition !== undefined || job.metadata.deletionTimestamp !== undefined;
-  const release = tracked
-    .filter((pod) => releasesAll || (isFinished(pod) && retried.get(completionIndexOf(pod) ?? -1) !== pod))
+  const podsToRelease = tracked
+    .filter((pod) => releasesAll || (isFinished(pod) && failedByIndex.get(completionIndexOf(pod) ?? -1) !== pod))
     .slice(0, uncountedMax);
-  for (const pod of release.filter(isNew)) {
+  for (const pod of podsToRelease.filter(isNew)) {
     if (isSucceeded(pod)) {
       if (indexAccounting === undefined) succeeded.push(uidOf(pod));
     } else if ((isFinished(pod) || endingCondition === 'FailureTarget') && matchFailurePolicy(job, pod).action !== 'Ignore')
       failed.push(uidOf(pod));
   }
   const status = { ...oldStatus, ...counts, ...indexAccounting?.status, uncountedTerminatedPods: { succeeded, failed } };
-  return { status, release, finishedPods, retried };
+  return { status, podsToRelease, finishedPods, failedByIndex };
 }
 
 const uidOf = ({ metadata }: Pod): string => metadata.uid ?? '';
@@ -86,13 +86,13 @@ function countIndexes(
   job: Job,
   finishedPods: readonly Pod[],
   activePods: readonly Pod[],
-): Pick<PodAccounting, 'status' | 'retried'> {
+): Pick<PodAccounting, 'status' | 'failedByIndex'> {
   const { completions = 0, backoffLimitPerIndex: limit } = job.spec ?? {};
   const completedIndexes = parseIndexes(job.status?.completedIndexes, completions);
   for (const pod of finishedPods.filter(isSucceeded)) completedIndexes.add(completionIndexOf(pod) ?? 0);
   const status = { succeeded: completedIndexes.size, completedIndexes: formatIndexes(completedIndexes) };
-  const retried = new Map<number, Pod>();
-  if (limit === undefined) return { status, retried };
+  const failedByIndex = new Map<number, Pod>();
+  if (limit === undefined) return { status, failedByIndex };
   const failedIndexes = parseIndexes(job.status?.failedIndexes, completions);
   const failedPods = finishedPods.filter((pod) => !isSucceeded(pod));
   for (const pod of failedPods.sort((a, b) => readFailureCounts(a).all - readFailureCounts(b).all)) {
@@ -100,12 +100,12 @@ function countIndexes(
     const index = completionIndexOf(pod) ?? 0;
     if (action === 'FailIndex' || (action !== 'Ignore' && readFailureCounts(pod).counted >= limit))
       failedIndexes.add(index);
-    else retried.set(index, pod);
+    else failedByIndex.set(index, pod);
   }
   for (const index of completedIndexes) failedIndexes.delete(index);
   for (const index of [...completedIndexes, ...failedIndexes, ...activePods.flatMap((pod) => completionIndexOf(pod) ?? [])])
-    retried.delete(index);
-  return { status: { ...status, failedIndexes: formatIndexes(failedIndexes) }, retried };
+    failedByIndex.delete(index);
+  return { status: { ...status, failedIndexes: formatIndexes(failedIndexes) }, failedByIndex };
 }
 
 /**

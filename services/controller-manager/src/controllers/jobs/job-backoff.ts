@@ -1,5 +1,5 @@
 import type { Job, Pod } from '@kubelab/api';
-import { readyCondition } from '../../pods.js';
+import { readyConditionOf } from '../../pods.js';
 import { indexFailureKey, indexIgnoredKey } from './job-indexes.js';
 import { isSucceeded, matchFailurePolicy } from './job-policy.js';
 
@@ -15,7 +15,7 @@ function finishTimeMsOf(pod: Pod): number {
   const exitTimesMs = [...containerStatuses, ...initContainerStatuses].map(({ state }) =>
     Date.parse(state?.terminated?.finishedAt ?? ''),
   );
-  const readiness = readyCondition(pod);
+  const readiness = readyConditionOf(pod);
   const { deletionTimestamp = '', deletionGracePeriodSeconds = 0, creationTimestamp = '' } = pod.metadata;
   const candidateTimesMs = [
     Math.max(...exitTimesMs),

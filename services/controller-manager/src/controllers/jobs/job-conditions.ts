@@ -3,7 +3,7 @@ import { isTrue, withCondition } from '../../common/conditions.js';
 import { isActive } from '../../pods.js';
 import { type EndingCondition, type PodAccounting, totalOf } from './job-accounting.js';
 import { parseIndexes } from './job-indexes.js';
-import { isSucceeded, matchFailurePolicy, matchSuccessPolicy, restartsOf } from './job-policy.js';
+import { isSucceeded, matchFailurePolicy, matchSuccessPolicy, countRestarts } from './job-policy.js';
 
 export interface JobOutcome {
   readonly type: EndingCondition;
@@ -48,8 +48,8 @@ export function decideOutcome(
     .map((pod) => matchFailurePolicy(job, pod))
     .find(({ action }) => action === 'FailJob');
   if (failJobMatch !== undefined) return makeFailure('PodFailurePolicy', failJobMatch.message);
-  const restarts = template?.spec?.restartPolicy === 'OnFailure' ? restartsOf(pods) : 0;
-  if (totalOf(status, 'failed') > backoffLimit || restarts >= Math.max(1, backoffLimit))
+  const restartCount = template?.spec?.restartPolicy === 'OnFailure' ? countRestarts(pods) : 0;
+  if (totalOf(status, 'failed') > backoffLimit || restartCount >= Math.max(1, backoffLimit))
     return makeFailure('BackoffLimitExceeded', 'Job has reached the specified backoff limit');
   // withSuspension() resets the startTime of a job that is being resumed, so its deadline starts again.
   if ((msUntilDeadline(job, withSuspension(job, status, nowMs), nowMs) ?? 1) <= 0)
@@ -63,16 +63,16 @@ export function decideOutcome(
     );
   if (failedIndexes.size > 0 && completedIndexes.size + failedIndexes.size >= (completions ?? 0))
     return makeFailure('FailedIndexes', 'Job has failed indexes');
-  const rule = matchSuccessPolicy(job.spec, completedIndexes);
-  if (rule !== undefined) return success('SuccessPolicy', rule);
+  const successMessage = matchSuccessPolicy(job.spec, completedIndexes);
+  if (successMessage !== undefined) return success('SuccessPolicy', successMessage);
   if (totalOf(status, 'succeeded') < (completions ?? 1) || pods.some(isActive)) return undefined;
   return success('CompletionsReached', 'Reached expected number of succeeded pods');
 }
 
 function withJobCondition(status: JobStatus, condition: JobCondition, nowMs: number): JobStatus {
   if (isTrue(status.conditions, condition.type) === (condition.status === 'True')) return status;
-  const probed = { lastProbeTime: timestamp(nowMs), ...condition };
-  return { ...status, conditions: withCondition(status.conditions, probed, nowMs) };
+  const stampedCondition = { lastProbeTime: timestamp(nowMs), ...condition };
+  return { ...status, conditions: withCondition(status.conditions, stampedCondition, nowMs) };
 }
 
 /** Sets the condition Suspended, and startTime, which is when the job started or was last resumed. */
@@ -85,8 +85,8 @@ export function withSuspension({ spec }: Job, status: JobStatus, nowMs: number):
       nowMs,
     );
   if (status.startTime !== undefined && !isTrue(status.conditions, type)) return status;
-  const resumed = { type, status: 'False', reason: 'JobResumed', message: 'Job resumed' };
-  return withJobCondition({ ...status, startTime: timestamp(nowMs) }, resumed, nowMs);
+  const resumedCondition = { type, status: 'False', reason: 'JobResumed', message: 'Job resumed' };
+  return withJobCondition({ ...status, startTime: timestamp(nowMs) }, resumedCondition, nowMs);
 }
 
 /**

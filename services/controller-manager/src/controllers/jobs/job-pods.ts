@@ -18,7 +18,7 @@ const prefixLengthMax = 58;
 
 export interface PodPlan {
   readonly podsToCreate?: readonly Pod[];
-  readonly remove?: readonly Pod[];
+  readonly podsToDelete?: readonly Pod[];
   /** Time until further pods are to be created. */
   readonly requeueAfterMs?: number;
 }
@@ -36,22 +36,22 @@ export function planPods(
   { nowMs, backoffEndMs }: { readonly nowMs: number; readonly backoffEndMs: number },
 ): PodPlan {
   const { parallelism = 1, completions, suspend, backoffLimitPerIndex } = job.spec ?? {};
-  if (suspend === true) return { remove: active };
+  if (suspend === true) return { podsToDelete: active };
   const succeeded = totalOf(accounting.status, 'succeeded');
   // Without a number of completions, the first success means that there is no more work.
   if (completions === undefined && succeeded > 0) return {};
   const desiredCount = Math.min(parallelism, Math.max(0, (completions ?? parallelism) - succeeded));
-  const remove = surplus(job, active, desiredCount).slice(0, burstMax);
+  const podsToDelete = surplus(job, active, desiredCount).slice(0, burstMax);
   const occupyingPods = replacesOnlyFailed(job) ? [...active, ...terminating] : active;
   const missingCount = Math.min(desiredCount - occupyingPods.length, burstMax);
-  if (missingCount <= 0 || remove.length > 0) return { remove };
+  if (missingCount <= 0 || podsToDelete.length > 0) return { podsToDelete };
   if (backoffLimitPerIndex === undefined && backoffEndMs > nowMs) return { requeueAfterMs: backoffEndMs - nowMs };
   if (!isIndexed(job.spec)) return { podsToCreate: Array.from({ length: missingCount }, () => buildPod(job)) };
-  const indexes = pendingIndexes(job, accounting, occupyingPods, missingCount);
-  const waitMs = (index: number) => indexBackoffEndMs(accounting.retried.get(index)) - nowMs;
+  const indexes = findPendingIndexes(job, accounting, occupyingPods, missingCount);
+  const waitMs = (index: number) => indexBackoffEndMs(accounting.failedByIndex.get(index)) - nowMs;
   const dueIndexes = indexes.filter((index) => waitMs(index) <= 0);
   if (dueIndexes.length === 0 && indexes.length > 0) return { requeueAfterMs: Math.min(...indexes.map(waitMs)) };
-  return { podsToCreate: dueIndexes.map((index) => buildPod(job, index, accounting.retried.get(index))) };
+  return { podsToCreate: dueIndexes.map((index) => buildPod(job, index, accounting.failedByIndex.get(index))) };
 }
 
 /** Returns the pods beyond the wanted number, those with an invalid index, and duplicates of an index. */
@@ -67,7 +67,7 @@ function surplus(job: Job, active: readonly Pod[], desiredCount: number): Pod[] 
 }
 
 /** Returns the first `count` indexes that have neither a result nor a pod. */
-function pendingIndexes(job: Job, { status }: PodAccounting, occupyingPods: readonly Pod[], count: number): number[] {
+function findPendingIndexes(job: Job, { status }: PodAccounting, occupyingPods: readonly Pod[], count: number): number[] {
   const indexCount = job.spec?.completions ?? 0;
   const taken = new Set([
     ...parseIndexes(status.completedIndexes, indexCount),

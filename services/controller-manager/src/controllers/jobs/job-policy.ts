@@ -95,7 +95,7 @@ export function matchSuccessPolicy(
  * Counts restarts of containers within their pod. These restarts count against the job's limit if its pods
  * have restartPolicy OnFailure.
  */
-export function restartsOf(pods: readonly Pod[]): number {
+export function countRestarts(pods: readonly Pod[]): number {
   return pods
     .filter((pod) => pod.status?.phase === 'Running' || pod.status?.phase === 'Pending')
     .flatMap((pod) => [

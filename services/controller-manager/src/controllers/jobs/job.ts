@@ -171,17 +171,17 @@ class JobManager {
     backoff.recordFinished(accounting.finishedPods);
     const mayChangePods = settled && job.metadata.deletionTimestamp === undefined;
     const plan = mayChangePods ? planPods(job, snapshot, accounting, { nowMs, backoffEndMs: backoff.endsAtMs }) : {};
-    const removed = new Set(plan.remove);
+    const removedPods = new Set(plan.podsToDelete);
     // Remove the finalizer first, so that pods deleted by a suspension or scale-down do not count as failed.
-    await releasePods(this.#context, [...removed].filter(isTracked), callContext);
+    await releasePods(this.#context, [...removedPods].filter(isTracked), callContext);
     const { createdCount, failure } = await this.#applyPlan(job, plan, callContext);
-    const staying = active.filter((pod) => !removed.has(pod));
+    const staying = active.filter((pod) => !removedPods.has(pod));
     // While earlier changes are not confirmed, keep the old counts. Otherwise they would go back and forth.
     const counts = settled
       ? {
           active: staying.length + createdCount,
           ready: staying.filter(isReady).length,
-          terminating: terminating.length + removed.size,
+          terminating: terminating.length + removedPods.size,
         }
       : {};
     const status = { ...withSuspension(job, accounting.status, nowMs), ...counts };
@@ -189,7 +189,7 @@ class JobManager {
     if (job.spec?.suspend && hasFeature(this.#context.world, 'MutableSchedulingDirectivesForSuspendedJobs'))
       delete status.startTime;
     await this.#writeStatus(job, status, callContext);
-    await releasePods(this.#context, accounting.release, callContext);
+    await releasePods(this.#context, accounting.podsToRelease, callContext);
     for (const delayMs of [plan.requeueAfterMs, msUntilDeadline(job, status, nowMs)])
       if (delayMs !== undefined) this.#queue.addAfter(key, delayMs);
     return failure;
@@ -205,9 +205,9 @@ class JobManager {
     callContext: CallContext,
   ): Promise<ApiError | undefined> {
     const { job, pods, active, settled, nowMs } = snapshot;
-    const { status, release } = countPods(job, pods, verdict.type);
+    const { status, podsToRelease } = countPods(job, pods, verdict.type);
     const terminating = active.length + snapshot.terminating.length;
-    const isFinal = settled && terminating + release.length === 0;
+    const isFinal = settled && terminating + podsToRelease.length === 0;
     await this.#writeStatus(
       job,
       withOutcome({ ...status, active: 0, ready: 0, terminating }, verdict, isFinal, nowMs),
@@ -215,22 +215,22 @@ class JobManager {
     );
     const incidentStep = buildFailureStep(job, pods, verdict);
     if (incidentStep !== undefined) this.#context.tracer?.recordStep(incidentStep);
-    const { failure } = await this.#applyPlan(job, settled ? { remove: active } : {}, callContext);
-    await releasePods(this.#context, release, callContext);
+    const { failure } = await this.#applyPlan(job, settled ? { podsToDelete: active } : {}, callContext);
+    await releasePods(this.#context, podsToRelease, callContext);
     return failure;
   }
 
   async #applyPlan(
     job: Job,
-    { podsToCreate = [], remove = [] }: PodPlan,
+    { podsToCreate = [], podsToDelete = [] }: PodPlan,
     callContext: CallContext,
   ): Promise<{ createdCount: number; failure?: ApiError | undefined }> {
     const context = this.#context;
     const key = keyOf(job);
     let createdCount = podsToCreate.length;
-    if (createdCount + remove.length === 0) return { createdCount };
+    if (createdCount + podsToDelete.length === 0) return { createdCount };
     // Skip pods that are already gone or terminating. No further event would confirm their expected deletion.
-    const toDelete = remove
+    const toDelete = podsToDelete
       .flatMap((pod) => this.#pods.get(keyOf(pod)) ?? [])
       .filter((pod) => !isTerminating(pod));
     const uids = toDelete.map(({ metadata }) => metadata.uid ?? '');

@@ -66,14 +66,14 @@ export async function migrate(
     callContext,
   );
   if (definition) await updateCrdStatus(context, definition, runningStage, callContext);
-  const outcome = await rewrite(context, kind, items, callContext);
+  const outcome = await rewriteObjects(context, kind, items, callContext);
   // Update the CRD first, so that a client which waits for the migration may remove old versions.
   if (definition) await updateCrdStatus(context, definition, outcome, callContext);
   await updateMigrationStatus(context, started, outcome, callContext);
   return undefined;
 }
 
-async function rewrite(
+async function rewriteObjects(
   { client, stopping }: ControllerContext,
   kind: KindInfo,
   objects: readonly KubeObject[],
@@ -101,10 +101,10 @@ function updateMigrationStatus(
 ): Promise<StorageVersionMigration> {
   const nowMs = world.clock.nowMs();
   const reason = type === 'Running' ? 'MigrationRunning' : `StorageVersionMigration${type}`;
-  const reached = { type, status: 'True', reason, message, lastTransitionTime: '' };
-  let conditions = withCondition(migration.status?.conditions, reached, nowMs);
+  const condition = { type, status: 'True', reason, message, lastTransitionTime: '' };
+  let conditions = withCondition(migration.status?.conditions, condition, nowMs);
   if (type !== 'Running' && isTrue(conditions, 'Running'))
-    conditions = withCondition(conditions, { ...reached, type: 'Running', status: 'False' }, nowMs);
+    conditions = withCondition(conditions, { ...condition, type: 'Running', status: 'False' }, nowMs);
   const status = { ...migration.status, conditions };
   return client.for<StorageVersionMigration>(migrationKind).updateStatus({ ...migration, status }, callContext);
 }

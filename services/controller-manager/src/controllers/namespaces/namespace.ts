@@ -71,13 +71,13 @@ async function reconcile(
   while (deletedCount > 0 && isEmpty(remainingContent)) deletedCount = await deleteContent(context, name, nonPodKinds, remainingContent, callContext);
   const waitedMs = context.world.clock.nowMs() - Date.parse(namespace.metadata.deletionTimestamp);
   // The keys are `RESOURCE.GROUP`, and the group of pods is empty.
-  const reported = remainingContent.countsByKind.has('pods.')
+  const contentToReport = remainingContent.countsByKind.has('pods.')
     ? whilePodsRemain(name, hasOverduePods(context, name, remainingContent, waitedMs))
     : remainingContent;
   const latestNamespace = await writeConditions(
     context,
     namespace,
-    { ...reported, undiscovered: discovery.unavailableApis },
+    { ...contentToReport, undiscovered: discovery.unavailableApis },
     callContext,
   );
   const [failure] = remainingContent.failures;
@@ -144,8 +144,8 @@ async function deleteObjectsOfKind(
     const { items } = await client.list({ namespace }, callContext);
     const liveObjects = items.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
     if (liveObjects.length > 0) await deleteAll(client, namespace, liveObjects, callContext);
-    const remaining = liveObjects.length === 0 ? items : (await client.list({ namespace }, callContext)).items;
-    for (const { metadata } of remaining) {
+    const remainingObjects = liveObjects.length === 0 ? items : (await client.list({ namespace }, callContext)).items;
+    for (const { metadata } of remainingObjects) {
       increment(remainingContent.countsByKind, `${kind.resource}.${kind.group}`);
       for (const finalizerName of metadata.finalizers ?? []) increment(remainingContent.countsByFinalizer, finalizerName);
     }

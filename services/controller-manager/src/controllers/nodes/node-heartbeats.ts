@@ -19,7 +19,7 @@ export interface NodeTimeouts {
   /** The longest time without a heartbeat. */
   readonly silenceMs: number;
   /** The time for a kubelet that has exited to start again. */
-  readonly restartMs: number;
+  readonly restartGraceMs: number;
 }
 
 /**
@@ -28,8 +28,8 @@ export interface NodeTimeouts {
  */
 export function resolveNodeTimeouts({ nodeMonitorGraceMs, nodeRestartGraceMs }: ControllerOptions): NodeTimeouts {
   const isDefault = nodeMonitorGraceMs === nodeMonitorGraceMsDefault;
-  const restartMs = nodeRestartGraceMs ?? (isDefault ? nodeRestartGraceMsDefault : nodeMonitorGraceMs);
-  return { silenceMs: Math.max(twoRenewalsMs, nodeMonitorGraceMs), restartMs };
+  const restartGraceMs = nodeRestartGraceMs ?? (isDefault ? nodeRestartGraceMsDefault : nodeMonitorGraceMs);
+  return { silenceMs: Math.max(twoRenewalsMs, nodeMonitorGraceMs), restartGraceMs };
 }
 
 interface Heartbeat {
@@ -99,7 +99,7 @@ export class NodeHeartbeats {
     const watch = this.#kubeletsByAddress.get(this.#addressesByNode.get(name) ?? '')?.watch;
     if (watch?.exitedAtMs === undefined || !watch.hasResponded) return;
     const { exitedAtMs } = watch;
-    if (heartbeat.atMs - exitedAtMs > this.#limits.restartMs) return;
+    if (heartbeat.atMs - exitedAtMs > this.#limits.restartGraceMs) return;
     if ((await watch.confirmExited()) && this.#heartbeats.get(name) === heartbeat)
       this.#heartbeats.set(name, { ...heartbeat, atMs: exitedAtMs });
   }
@@ -129,8 +129,8 @@ export class NodeHeartbeats {
   #hasExited(heartbeat: Heartbeat, watch: ProcessWatch | undefined): boolean {
     const endedAtMs = watch?.exitedAtMs;
     if (endedAtMs === undefined || heartbeat.atMs > endedAtMs) return false;
-    const { restartMs } = this.#limits;
-    const limitMs = watch?.hasResponded === true ? restartMs : Math.max(twoRenewalsMs, restartMs);
+    const { restartGraceMs } = this.#limits;
+    const limitMs = watch?.hasResponded === true ? restartGraceMs : Math.max(twoRenewalsMs, restartGraceMs);
     return this.#context.world.clock.monotonicMs() - endedAtMs > limitMs;
   }
 

@@ -58,16 +58,16 @@ export const nodeIpamController: Controller = {
      */
     const assignedCidrs = new Map<string, string>();
     let lastAssignedCidr = '';
-    const retryAll = () => {
+    const enqueueNodesWithoutCidr = () => {
       if (configMaps.get(configKey) === undefined) return;
       for (const node of nodes.list().filter(lacksCidr)) queue.add(node.metadata.name);
     };
-    configMaps.addHandlers({ changed: (configMap) => keyOf(configMap) === configKey && retryAll() });
+    configMaps.addHandlers({ changed: (configMap) => keyOf(configMap) === configKey && enqueueNodesWithoutCidr() });
     nodes.addHandlers({
       changed: (node, _old, trace) => lacksCidr(node) && queue.add(node.metadata.name, trace),
       deleted: ({ metadata }) => {
         assignedCidrs.delete(metadata.name);
-        retryAll();
+        enqueueNodesWithoutCidr();
       },
     });
     return async (name, callContext) => {

@@ -35,7 +35,7 @@ export const nodeLifecycleController: Controller = {
     const onKubeletExit = (node: string) => incidents.recordKubeletExit(node);
     const heartbeats = new NodeHeartbeats(context, { limits, checkIntervalMs: checkEveryMs, onKubeletExit });
     context.stopping.addEventListener('abort', () => heartbeats.stop(), { once: true });
-    const rates = new EvictionRateLimiter(context.world);
+    const rateLimiter = new EvictionRateLimiter(context.world);
     const podsByNode = context.informer<Pod>(podKind).index((pod) => [pod.spec?.nodeName ?? '']);
     context.informer<Node>(nodeKind).addHandlers({
       changed: (node, oldNode, trace) => {
@@ -56,7 +56,7 @@ export const nodeLifecycleController: Controller = {
           'RemovingNode',
           `event: Removing Node ${node.metadata.name} from Controller`,
         );
-        incidents.removed(node.metadata.name);
+        incidents.recordRemoval(node.metadata.name);
         queue.add(node.metadata.name);
       },
     });
@@ -78,7 +78,7 @@ export const nodeLifecycleController: Controller = {
         lossReason === undefined || statusOf(node, 'Ready') === 'Unknown'
           ? node
           : await markUnknown({ ...context, incidents }, node, podsByNode.get(name), incidents.recordLoss(name, lossReason, callContext));
-      await syncNode({ ...context, incidents }, updated, rates, incidents.withLossTrace(name, callContext));
+      await syncNode({ ...context, incidents }, updated, rateLimiter, incidents.withLossTrace(name, callContext));
       return { requeueAfterMs: checkEveryMs };
     };
   },
@@ -159,7 +159,7 @@ async function markPodsNotReady(
     try {
       const timeMs = context.incidents.nowMs();
       await context.client.for<Pod>(podKind).patch(target, 'strategic', patch, callContext);
-      context.incidents.podNotReady(pod, timeMs, callContext);
+      context.incidents.recordPodNotReady(pod, timeMs, callContext);
     } catch (error) {
       if (!isNotFound(error)) throw error;
     }
@@ -182,7 +182,7 @@ function betaLabelUpdatesOf({ metadata: { labels = {} } }: Node): [string, strin
 async function syncNode(
   context: NodeContext,
   node: Node,
-  rates: EvictionRateLimiter,
+  rateLimiter: EvictionRateLimiter,
   callContext: CallContext,
 ): Promise<void> {
   const oldTaints = node.spec?.taints ?? [];
@@ -190,7 +190,7 @@ async function syncNode(
   const nodes = isNotReady ? context.informer<Node>(nodeKind).list() : [];
   // If no node is ready, the fault is probably in the control plane, so pending evictions are canceled too.
   const hasReadyNode = nodes.some((other) => statusOf(other, 'Ready') === 'True');
-  const mayEvict = hasReadyNode && (oldTaints.some(isReadinessNoExecute) || rates.take(node, nodes));
+  const mayEvict = hasReadyNode && (oldTaints.some(isReadinessNoExecute) || rateLimiter.take(node, nodes));
   if (isNotReady && !mayEvict) context.incidents.spared(node.metadata.name, { hasReadyNode });
   const taints = taintsFor(node, mayEvict, timestamp(context.world.clock.nowMs()));
   const labels = betaLabelUpdatesOf(node);

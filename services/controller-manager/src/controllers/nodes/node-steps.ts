@@ -55,7 +55,7 @@ export class NodeIncidentRecorder {
       subject,
       text: `declares ${node} lost: ${hasExited ? 'its kubelet has not come back' : 'it sends no heartbeats'}`,
       causes: hasExited
-        ? [{ kind: 'node.missed', subject, withinMs: 2 * this.#limits.restartMs + 5_000 }, inferredCause]
+        ? [{ kind: 'node.missed', subject, withinMs: 2 * this.#limits.restartGraceMs + 5_000 }, inferredCause]
         : [inferredCause],
       wait: this.#describeWait(reason),
       trace,
@@ -68,7 +68,7 @@ export class NodeIncidentRecorder {
     return { ...callContext, trace: this.#lossesByNode.get(node)?.trace ?? callContext.trace };
   }
 
-  podNotReady(pod: Pod, timeMs: number | undefined, { trace }: CallContext): void {
+  recordPodNotReady(pod: Pod, timeMs: number | undefined, { trace }: CallContext): void {
     const tolerations = (pod.spec?.tolerations ?? []).filter((toleration) =>
       tolerates(toleration, unreachable),
     );
@@ -151,7 +151,7 @@ export class NodeIncidentRecorder {
     this.#lossesByNode.delete(node);
   }
 
-  removed(node: string): void {
+  recordRemoval(node: string): void {
     this.forget(node);
     this.#tracer?.recordStep({
       kind: 'node.removed',
@@ -161,7 +161,7 @@ export class NodeIncidentRecorder {
   }
 
   #describeWait(reason: 'ended' | 'silent'): StepWait {
-    const { restartMs, silenceMs } = this.#limits;
+    const { restartGraceMs, silenceMs } = this.#limits;
     if (reason === 'silent')
       return {
         setting: '--node-monitor-grace-period-ms',
@@ -170,6 +170,6 @@ export class NodeIncidentRecorder {
         since: 'the last heartbeat',
       };
     const kubernetes = '50 s without heartbeats (--node-monitor-grace-period)';
-    return { setting: '--node-restart-grace-period-ms', value: formatSeconds(restartMs), kubernetes };
+    return { setting: '--node-restart-grace-period-ms', value: formatSeconds(restartGraceMs), kubernetes };
   }
 }

@@ -35,8 +35,8 @@ export function taintsFor({ spec, status }: Node, mayEvict: boolean, timeAdded: 
   ];
   const isManaged = (taint: Taint) =>
     isReadinessNoExecute(taint) || (taint.effect === 'NoSchedule' && managedKeys.has(taint.key));
-  const remaining = (spec?.taints ?? []).filter((taint) => !isManaged(taint) || hasTaint(desiredTaints, taint));
-  return [...remaining, ...desiredTaints.filter((taint) => !hasTaint(remaining, taint))];
+  const retainedTaints = (spec?.taints ?? []).filter((taint) => !isManaged(taint) || hasTaint(desiredTaints, taint));
+  return [...retainedTaints, ...desiredTaints.filter((taint) => !hasTaint(retainedTaints, taint))];
 }
 
 function hasTaint(taints: readonly Taint[], { key, effect }: Taint): boolean {

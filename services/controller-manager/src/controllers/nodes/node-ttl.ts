@@ -8,7 +8,7 @@ const ttlAnnotation = 'node.alpha.kubernetes.io/ttl';
  * The cache TTL by cluster size. The ranges overlap, so that the annotation does not flap when the node count
  * is near a boundary.
  */
-const ranges = [
+const ttlRanges = [
   { nodesMin: 0, nodesMax: 100, seconds: '0' },
   { nodesMin: 90, nodesMax: 500, seconds: '15' },
   { nodesMin: 450, nodesMax: 1_000, seconds: '30' },
@@ -34,7 +34,7 @@ export const nodeTtlController: Controller = {
 
     /** Returns undefined if the node's annotation needs no update. */
     function newTtlOf({ metadata }: Node): string | undefined {
-      const matchingRanges = ranges.filter(
+      const matchingRanges = ttlRanges.filter(
         ({ nodesMin, nodesMax }) => nodesMin <= nodes.size && nodes.size <= nodesMax,
       );
       const isUpToDate = matchingRanges.some(({ seconds }) => seconds === metadata.annotations?.[ttlAnnotation]);

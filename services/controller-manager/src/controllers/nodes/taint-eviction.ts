@@ -53,9 +53,9 @@ export const taintEvictionController: Controller = {
      */
     const firstSeenTimes = new Map<string, Map<string, number>>();
     /** The keys of pods whose eviction is planned. */
-    const planned = new Set<string>();
+    const plannedEvictions = new Set<string>();
     const cancelEviction = (pod: Pod) =>
-      planned.delete(keyOf(pod)) && recordEvent(context, pod, 'Cancelling deletion of');
+      plannedEvictions.delete(keyOf(pod)) && recordEvent(context, pod, 'Cancelling deletion of');
     nodes.addHandlers({
       changed: (node, old, trace) => {
         const previousTimes = firstSeenTimes.get(node.metadata.name);
@@ -91,11 +91,11 @@ export const taintEvictionController: Controller = {
       const evictionAtMs = computeEvictionTime(pod, taints, seenMs);
       if (evictionAtMs === undefined) cancelEviction(pod);
       else if (evictionAtMs > nowMs) {
-        planned.add(key);
+        plannedEvictions.add(key);
         // The eviction continues the trace of the taint.
         queue.addAfter(key, evictionAtMs - nowMs, callContext.trace);
       } else {
-        planned.delete(key);
+        plannedEvictions.delete(key);
         await evict(context, pod, taints, callContext);
       }
       return undefined;

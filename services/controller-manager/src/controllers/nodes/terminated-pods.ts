@@ -33,7 +33,7 @@ export async function sweepTerminated(
   const threshold = context.options.terminatedPodsMax ?? terminatedPodsMaxDefault;
   const surplus = surplusPods(context.informer<Pod>(podKind).list(), threshold);
   const client = context.client.for<Pod>(podKind);
-  const removeAll = async () => {
+  const runWorker = async () => {
     for (let pod = surplus.shift(); pod !== undefined; pod = surplus.shift()) {
       const { namespace, name, uid } = pod.metadata;
       await ignoringNotFound(
@@ -41,6 +41,6 @@ export async function sweepTerminated(
       );
     }
   };
-  await Promise.all(Array.from({ length: concurrentDeletionsMax }, removeAll));
+  await Promise.all(Array.from({ length: concurrentDeletionsMax }, runWorker));
   return { requeueAfterMs: sweepEveryMs };
 }

@@ -145,9 +145,9 @@ function computeScaleDownLimit(
 
 /** Records a change of size. Policies consider at most the last half hour. */
 export function recordScaleEvent(history: ScalingHistory, oldReplicas: number, to: number, nowMs: number): void {
-  const recent = (changes: TimedReplicas[]) => changes.filter(({ atMs }) => nowMs - atMs < periodMaxMs);
-  history.ups = recent(history.ups);
-  history.scaleDowns = recent(history.scaleDowns);
+  const dropExpired = (changes: TimedReplicas[]) => changes.filter(({ atMs }) => nowMs - atMs < periodMaxMs);
+  history.ups = dropExpired(history.ups);
+  history.scaleDowns = dropExpired(history.scaleDowns);
   if (to > oldReplicas) history.ups.push({ atMs: nowMs, replicas: to - oldReplicas });
   if (to < oldReplicas) history.scaleDowns.push({ atMs: nowMs, replicas: oldReplicas - to });
 }

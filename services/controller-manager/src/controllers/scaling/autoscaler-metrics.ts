@@ -8,7 +8,7 @@ import {
   parseQuantity,
   quantityValue,
 } from '@kubelab/api';
-import { readyCondition } from '../../pods.js';
+import { readyConditionOf } from '../../pods.js';
 
 /**
  * The size is not changed while the ratio of usage to target is within this tolerance of 1 (Kubernetes'
@@ -118,7 +118,7 @@ export function proposeReplicas(input: ScalingInput): Proposal | string {
   if (averageUtilization === undefined) {
     const target = toMilli(quantityValue(averageValue));
     const ratioOf = (total: number, pods: readonly Pod[]) => Math.floor(total / pods.length) / target;
-    const replicas = replicasFor(input, groups, { used, ratioOf, assumedUsageOf: () => target });
+    const replicas = computeReplicas(input, groups, { used, ratioOf, assumedUsageOf: () => target });
     const metricName = spec.pods === undefined ? `${source.name} resource` : `pods metric ${spec.pods.metric.name}`;
     return { replicas, status: toMetricStatus({ averageValue: averageText }), metricName };
   }
@@ -129,7 +129,7 @@ export function proposeReplicas(input: ScalingInput): Proposal | string {
     Math.floor((total * 100) / sum(pods.map(requestMilliOf)));
   const utilization = percentOf(used, groups.measuredPods);
   if (!Number.isFinite(utilization)) return 'no metrics returned matched known pods';
-  const replicas = replicasFor(input, groups, {
+  const replicas = computeReplicas(input, groups, {
     used,
     ratioOf: (total, pods) => percentOf(total, pods) / averageUtilization,
     assumedUsageOf: (pod) => (requestMilliOf(pod) * Math.max(100, averageUtilization)) / 100,
@@ -175,7 +175,7 @@ function groupPods(
 }
 
 function isWarmingUp(pod: Pod, usage: PodUsage | undefined, nowMs: number): boolean {
-  const condition = readyCondition(pod);
+  const condition = readyConditionOf(pod);
   const startedAtMs = Date.parse(pod.status?.startTime ?? '');
   if (condition === undefined || Number.isNaN(startedAtMs)) return true;
   const readinessChangedAtMs = Date.parse(condition.lastTransitionTime ?? '');
@@ -239,7 +239,7 @@ interface Load {
  * Returns the recommended size, which is conservative if some pods have no metrics: they count as idle when
  * scaling up and as fully used when scaling down. If that reverses the direction, the size stays.
  */
-function replicasFor(
+function computeReplicas(
   { currentReplicas, tolerance }: ScalingInput,
   { measuredPods, podsWithoutMetrics, unready }: PodGroups,
   { used, ratioOf, assumedUsageOf }: Load,

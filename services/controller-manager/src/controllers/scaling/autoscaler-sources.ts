@@ -23,7 +23,7 @@ import {
   type ScalingInput,
 } from './autoscaler-metrics.js';
 import { formatGoSelector } from './go-selector.js';
-import { kindOfReference, resourceOf } from './scale-target.js';
+import { kindOfReference, groupResourceOf } from './scale-target.js';
 
 /** An adapter, such as prometheus-adapter, serves these APIs. */
 const metricsApiGroups = { custom: 'custom.metrics.k8s.io', external: 'external.metrics.k8s.io' } as const;
@@ -196,7 +196,7 @@ function objectPath(
     throw notFoundError(`no matches for kind "${reference.kind}" in version "${reference.apiVersion ?? ''}"`);
   const name = encodeURIComponent(reference.name);
   if (kind.group === '' && kind.kind === 'Namespace') return `namespaces/${name}/metrics`;
-  return `${kind.namespaced ? `namespaces/${namespace}/` : ''}${resourceOf(kind)}/${name}`;
+  return `${kind.namespaced ? `namespaces/${namespace}/` : ''}${groupResourceOf(kind)}/${name}`;
 }
 
 const selectorOf = ({ selector }: MetricIdentifier): string =>
@@ -211,7 +211,7 @@ async function readMetric(
 ): Promise<MetricValue[]> {
   const errorPrefix = `unable to fetch metrics from ${api} metrics API: `;
   const group = metricsApiGroups[api];
-  const version = await preferredVersion(context, group, callContext);
+  const version = await fetchPreferredVersion(context, group, callContext);
   const missingApiMessages = {
     custom: `no custom metrics API (${group}) registered`,
     external: `the server could not find the requested resource (get ${path.split('/').at(-1)}.${group})`,
@@ -231,7 +231,7 @@ async function readMetric(
   }));
 }
 
-async function preferredVersion(
+async function fetchPreferredVersion(
   { client }: ControllerContext,
   group: string,
   callContext: CallContext,

@@ -33,7 +33,7 @@ interface Size {
   readonly reason: string;
 }
 
-const readyForScale = ['ReadyForNewScale', 'recommended size matches current size'] as const;
+const readyForScaleReason = ['ReadyForNewScale', 'recommended size matches current size'] as const;
 const withinRange = ['DesiredWithinRange', 'the desired count is within the acceptable range'] as const;
 
 /** Scales workloads by their resource usage (metrics.k8s.io) or other metrics, every 15 s. */
@@ -154,7 +154,7 @@ class Reconciliation {
   }
 
   async #sizeByMetrics(spec: Spec, target: ScaleTarget, selectors: Selectors): Promise<Size | undefined> {
-    const pods = this.#podsOf(target, selectors);
+    const pods = this.#selectPods(target, selectors);
     const highestProposal = typeof pods === 'string' ? pods : await this.#findHighestProposal(spec, target, pods);
     if (typeof highestProposal === 'string') {
       this.#recordEvent('Warning', 'FailedComputeMetricsReplicas', highestProposal);
@@ -172,7 +172,7 @@ class Reconciliation {
       desiredReplicas: highestProposal.replicas,
       nowMs: this.#nowMs,
     });
-    this.#setCondition('AbleToScale', 'True', ...(stabilized ?? readyForScale));
+    this.#setCondition('AbleToScale', 'True', ...(stabilized ?? readyForScaleReason));
     this.#setCondition(
       'ScalingLimited',
       limitReason === undefined ? 'False' : 'True',
@@ -185,7 +185,7 @@ class Reconciliation {
   }
 
   /** Returns an error message if the target has no selector, or selects pods of another autoscaler. */
-  #podsOf({ selector, scale }: ScaleTarget, selectors: Selectors): Pod[] | string {
+  #selectPods({ selector, scale }: ScaleTarget, selectors: Selectors): Pod[] | string {
     if (selector === undefined) {
       this.#recordEvent('Warning', 'SelectorRequired', 'selector is required');
       this.#setCondition(

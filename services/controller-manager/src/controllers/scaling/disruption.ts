@@ -19,7 +19,7 @@ import { disruptionBudgetKind } from '../../kinds.js';
 import { controllerOf } from '../../owners.js';
 import { isReady } from '../../pods.js';
 import { formatGoSelector } from './go-selector.js';
-import { getScale, hasScale, kindOfReference, resourceOf } from './scale-target.js';
+import { getScale, hasScale, kindOfReference, groupResourceOf } from './scale-target.js';
 import { resetStaleDisruption, staleAtMs } from './stale-disruption.js';
 
 /** A granted eviction counts for this long, unless the pod's deletion is seen earlier. */
@@ -186,7 +186,7 @@ async function scaleOfOwners(
     if (owner === undefined || scalesByOwner.has(owner.uid)) continue;
     const kind = kindOfReference(context, owner);
     if (kind === undefined) return `no matches for kind "${owner.kind}" in version "${owner.apiVersion}"`;
-    if (!hasScale(kind)) return `${resourceOf(kind)} does not implement the scale subresource`;
+    if (!hasScale(kind)) return `${groupResourceOf(kind)} does not implement the scale subresource`;
     const replicaSet =
       kind === replicaSetKind ? context.informer(kind).get(`${namespace}/${owner.name}`) : undefined;
     const setOwner = replicaSet && controllerOf(replicaSet);

@@ -29,7 +29,7 @@ export const groupOf = ({ apiVersion = '' }: Reference): string =>
   apiVersion.slice(0, Math.max(0, apiVersion.indexOf('/')));
 export const hasScale = ({ subresources }: KindInfo): boolean =>
   subresources.some(({ name }) => name === 'scale');
-export const resourceOf = ({ resource, group }: KindInfo): string =>
+export const groupResourceOf = ({ resource, group }: KindInfo): string =>
   group === '' ? resource : `${resource}.${group}`;
 
 /** Throws ApiError if the kind, its scale or the object does not exist. */

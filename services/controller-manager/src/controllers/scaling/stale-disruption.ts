@@ -32,14 +32,14 @@ export async function resetStaleDisruption(
   if (pod === undefined || expiresAtMs === undefined) return undefined;
   const nowMs = context.world.clock.nowMs();
   if (expiresAtMs > nowMs) return { requeueAfterMs: expiresAtMs - nowMs };
-  const reset = {
+  const resetCondition = {
     type,
     status: 'False',
     observedGeneration: pod.metadata.generation ?? 0,
     lastTransitionTime: timestamp(nowMs),
   };
   const conditions = (pod.status?.conditions ?? []).map((condition) =>
-    condition.type === type ? reset : condition,
+    condition.type === type ? resetCondition : condition,
   );
   await context.client
     .for<Pod>(podKind)

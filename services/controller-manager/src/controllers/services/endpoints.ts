@@ -18,7 +18,7 @@ import {
 import { type CallContext, isNamespaceTerminating, keyOf, splitKey, type WorkQueue } from '@kubelab/client';
 import { ignoringNotFound } from '../../common/claim.js';
 import type { Controller, ControllerContext } from '../../controller.js';
-import { isReady, podAddress } from '../../pods.js';
+import { isReady, podAddressOf } from '../../pods.js';
 import { definedEntries, headlessLabel, leaderAnnotation } from './marks.js';
 import { sortPortsByHash } from './port-order.js';
 import { TriggerTimes, triggerTimeAnnotation } from './trigger-times.js';
@@ -92,7 +92,7 @@ export function selectedPods(context: ControllerContext, service: Service): Pod[
 /** Whether the pod has an address of the family, and has not terminated. */
 export function isBackend(pod: Pod, family: IpFamily): boolean {
   const phase = pod.status?.phase;
-  return phase !== 'Failed' && phase !== 'Succeeded' && podAddress(pod, family) !== undefined;
+  return phase !== 'Failed' && phase !== 'Succeeded' && podAddressOf(pod, family) !== undefined;
 }
 
 /**
@@ -272,7 +272,7 @@ function subsetsOf(service: Service, selected: readonly Pod[]) {
     )
     .sort((a, b) => Number(serves(b)) - Number(serves(a)));
   const addressOf = (pod: Pod): EndpointAddress => ({
-    ip: podAddress(pod, family) ?? '',
+    ip: podAddressOf(pod, family) ?? '',
     ...hostnameFieldOf(service, pod),
     ...(pod.spec?.nodeName === undefined ? {} : { nodeName: pod.spec.nodeName }),
     targetRef: targetRef(pod),

@@ -10,7 +10,7 @@ import {
 } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import type { Controller, ControllerContext } from '../../controller.js';
-import { isReady, podAddress } from '../../pods.js';
+import { isReady, podAddressOf } from '../../pods.js';
 import {
   hasManagedEndpoints,
   groupByPorts,
@@ -144,10 +144,10 @@ function buildEndpointGroups(
       service,
       servicePods.filter((pod) => isBackend(pod, addressType)),
     );
-    const plain = groups.flatMap(({ pods }) =>
+    const unhintedEndpoints = groups.flatMap(({ pods }) =>
       pods.map((pod) => buildEndpoint(context, service, pod, addressType)),
     );
-    const { endpoints, disabledReason } = withHints(service, plain, nodes);
+    const { endpoints, disabledReason } = withHints(service, unhintedEndpoints, nodes);
     hintEvents.update(service, addressType, disabledReason);
     if (groups.length === 0) return [{ addressType, ports: [], endpoints: [] }];
     const remainingEndpoints = [...endpoints];
@@ -163,7 +163,7 @@ function buildEndpoint(context: ControllerContext, service: Service, pod: Pod, a
   const { nodeName } = pod.spec ?? {};
   const zone = context.informer<Node>(nodeKind).get(nodeName ?? '')?.metadata.labels?.[zoneLabel];
   return {
-    addresses: [standardIp(podAddress(pod, addressType) ?? '')],
+    addresses: [standardIp(podAddressOf(pod, addressType) ?? '')],
     conditions: { ready: publishesNotReady || (serving && !terminating), serving, terminating },
     ...hostnameFieldOf(service, pod),
     ...(nodeName === undefined ? {} : { nodeName }),

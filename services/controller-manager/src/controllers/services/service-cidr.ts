@@ -2,7 +2,7 @@ import { containsIp, knownKind, parseCidr, parseIp, type ServiceCIDR } from '@ku
 import type { CallContext } from '@kubelab/client';
 import { ignoringNotFound } from '../../common/claim.js';
 import { withCondition } from '../../common/conditions.js';
-import { protect } from '../../common/protection.js';
+import { protectWithFinalizer } from '../../common/protection.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 
 const serviceCidrKind = knownKind('networking.k8s.io', 'v1', 'ServiceCIDR');
@@ -45,7 +45,7 @@ export const serviceCidrController: Controller = {
       if (remainingMs > 0) queue.addAfter(range.metadata.name, remainingMs);
       return remainingMs > 0;
     };
-    const reconcileFinalizer = protect(context, queue, { kind: serviceCidrKind, finalizer, isInUse });
+    const reconcileFinalizer = protectWithFinalizer(context, queue, { kind: serviceCidrKind, finalizer, isInUse });
     return async (name, callContext) => {
       await reconcileFinalizer(name, callContext);
       const range = ranges.get(name);

@@ -156,7 +156,7 @@ export class SliceWriter {
   async remove(key: string, slices: readonly EndpointSlice[], callContext: CallContext): Promise<void> {
     const client = this.#context.client.for(endpointSliceKind);
     for (const { metadata, endpoints } of slices) {
-      const recordChanges = prepareSteps(this.#context, key, callContext, metadata);
+      const recordChanges = createChangeRecorder(this.#context, key, callContext, metadata);
       // The preconditions protect a slice that was orphaned after the informer saw it.
       const { uid, resourceVersion } = metadata;
       await ignoringNotFound(client.delete(metadata, { preconditions: { uid, resourceVersion } }, callContext));
@@ -166,7 +166,7 @@ export class SliceWriter {
 
   async #save(key: string, oldSlice: EndpointSlice | undefined, slice: EndpointSlice, callContext: CallContext) {
     const client = this.#context.client.for<EndpointSlice>(endpointSliceKind);
-    const recordChanges = prepareSteps(this.#context, key, callContext, slice.metadata);
+    const recordChanges = createChangeRecorder(this.#context, key, callContext, slice.metadata);
     const { metadata } = await (oldSlice === undefined ? client.create(slice, callContext) : client.update(slice, callContext));
     const untilMs = this.#context.world.clock.monotonicMs() + watchTimeoutMs;
     this.#written.set(key, { version: Number(metadata.resourceVersion), untilMs });
@@ -178,7 +178,7 @@ export class SliceWriter {
  * Returns a function that records added and removed endpoints in the incident timeline. Create it before the
  * write, because it captures the current time.
  */
-function prepareSteps(
+function createChangeRecorder(
   { tracer }: ControllerContext,
   key: string,
   { trace }: CallContext,

@@ -72,7 +72,7 @@ function distributeByZone(endpoints: readonly Endpoint[], nodes: readonly Node[]
     members: readyEndpoints.filter(({ zone }) => zone === name),
   }));
   const surplus = (zone: (typeof zones)[number] | undefined) => (zone ? zone.members.length - zone.share : 0);
-  const reassigned = new Map<Endpoint, string>();
+  const reassignedZones = new Map<Endpoint, string>();
   for (;;) {
     zones.sort((a, b) => surplus(a) - surplus(b));
     const [receiver, donor] = [zones.at(0), zones.at(-1)];
@@ -81,11 +81,11 @@ function distributeByZone(endpoints: readonly Endpoint[], nodes: readonly Node[]
     const movedEndpoint = Math.min(...imbalances) >= 0.5 && Math.max(...imbalances) >= 1 ? donor?.members.pop() : undefined;
     if (movedEndpoint === undefined || receiver === undefined) break;
     receiver.members.push(movedEndpoint);
-    reassigned.set(movedEndpoint, receiver.name);
+    reassignedZones.set(movedEndpoint, receiver.name);
   }
   const withZoneHint = (endpoint: Endpoint) => ({
     ...endpoint,
-    hints: { forZones: [{ name: reassigned.get(endpoint) ?? endpoint.zone ?? '' }] },
+    hints: { forZones: [{ name: reassignedZones.get(endpoint) ?? endpoint.zone ?? '' }] },
   });
   return {
     endpoints: endpoints.map((endpoint) =>
@@ -125,7 +125,7 @@ const enabledMessage = 'Topology Aware Hints has been enabled';
 export class HintEventRecorder {
   readonly #events: EventRecorder;
   /** By the Service's key and the type of addresses. */
-  readonly #reported = new Map<string, string>();
+  readonly #reportedStates = new Map<string, string>();
 
   constructor(events: EventRecorder) {
     this.#events = events;
@@ -133,11 +133,11 @@ export class HintEventRecorder {
 
   update(service: Service, addressType: string, obstacle: string | undefined): void {
     const key = `${keyOf(service)} ${addressType}`;
-    const previousState = this.#reported.get(key);
+    const previousState = this.#reportedStates.get(key);
     const withoutMode = previousState === enabledMessage ? 'Topology Aware Hints has been disabled' : previousState;
     const state = isTopologyAware(service) ? (obstacle ?? enabledMessage) : withoutMode;
     if (state === undefined || state === previousState) return;
-    this.#reported.set(key, state);
+    this.#reportedStates.set(key, state);
     const message = `${state}, addressType: ${addressType}`;
     if (state === enabledMessage)
       this.#events.record(service, { type: 'Normal', reason: 'TopologyAwareHintsEnabled', message });
@@ -145,6 +145,6 @@ export class HintEventRecorder {
   }
 
   forget(service: Service): void {
-    for (const addressType of ['IPv4', 'IPv6']) this.#reported.delete(`${keyOf(service)} ${addressType}`);
+    for (const addressType of ['IPv4', 'IPv6']) this.#reportedStates.delete(`${keyOf(service)} ${addressType}`);
   }
 }

@@ -1,6 +1,6 @@
 import type { Pod, Service } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
-import { readyCondition } from '../../pods.js';
+import { readyConditionOf } from '../../pods.js';
 
 /** Kubernetes' kube-proxy uses this annotation to measure how long a change takes to reach it. */
 export const triggerTimeAnnotation = 'endpoints.kubernetes.io/last-change-trigger-time';
@@ -17,7 +17,7 @@ export class TriggerTimes {
   computeTriggerTime(service: Service, pods: readonly Pod[]): string | undefined {
     const previousTimes = this.#readyTransitions.get(keyOf(service));
     const currentTimes = new Map(
-      pods.map((pod) => [pod.metadata.name, readyCondition(pod)?.lastTransitionTime ?? '']),
+      pods.map((pod) => [pod.metadata.name, readyConditionOf(pod)?.lastTransitionTime ?? '']),
     );
     this.#readyTransitions.set(keyOf(service), currentTimes);
     if (previousTimes === undefined) return service.metadata.creationTimestamp;

@@ -197,16 +197,16 @@ class AttachDetach {
     const { client, events } = this.#context;
     const { name, resourceVersion } = node.metadata;
     const unreportedNames = new Set(completedAttachments.map(({ metadata }) => metadata.name));
-    const reported = node.status?.volumesAttached ?? [];
+    const reportedVolumes = node.status?.volumesAttached ?? [];
     // Keeps non-CSI entries and those that are still attached. Afterwards, `unreportedNames` holds only the attachments
     // that the Node does not list yet.
-    const retainedVolumes = reported.filter((volume) => {
+    const retainedVolumes = reportedVolumes.filter((volume) => {
       const attachment = attachmentNameOf(volume.name, name);
       return attachment === undefined || unreportedNames.delete(attachment);
     });
     const addedVolumes = [...unreportedNames].flatMap((attachment) => desiredVolumes.get(attachment) ?? []);
     const updatedVolumes = [...retainedVolumes, ...addedVolumes.map(({ uniqueName }) => ({ name: uniqueName, devicePath: '' }))];
-    if (deepEqual(updatedVolumes, reported)) return;
+    if (deepEqual(updatedVolumes, reportedVolumes)) return;
     const patch = {
       metadata: { resourceVersion },
       status: { volumesAttached: updatedVolumes.length > 0 ? updatedVolumes : null },

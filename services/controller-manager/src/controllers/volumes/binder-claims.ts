@@ -74,7 +74,7 @@ class ClaimBinder {
     if (storageClassName !== undefined)
       return this.#update({ ...claim, spec: { ...claim.spec, storageClassName } });
     if (waitsForConsumer && claim.metadata.annotations?.[selectedNodeAnnotation] === undefined)
-      return this.#reportDelay();
+      return this.#reportWaitForConsumer();
     if (storageClass !== undefined) return this.#provision(storageClass);
     if (className) this.#warn('ProvisioningFailed', `storageclass.storage.k8s.io "${className}" not found`);
     else
@@ -185,7 +185,7 @@ class ClaimBinder {
     this.#recordNormal('ExternalProvisioning', message);
   }
 
-  #reportDelay(): void {
+  #reportWaitForConsumer(): void {
     const { namespace, name } = this.#claim.metadata;
     const pendingPodNames = this.#context
       .informer<Pod>(podKind)

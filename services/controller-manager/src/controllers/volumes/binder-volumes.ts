@@ -10,7 +10,7 @@ import type { ControllerContext } from '../../controller.js';
 import { persistentVolumeClaimKind, persistentVolumeKind } from '../../kinds.js';
 import { claimKeyOf } from './volume-match.js';
 import { deletionErrorOf, hasExternalDeleter } from './volume-plugins.js';
-import { removeData } from './volume-provisioner.js';
+import { removeVolumeData } from './volume-provisioner.js';
 
 /** Marks a claimRef that the binder or the scheduler has set, as opposed to a user. */
 export const boundByControllerKey = 'pv.kubernetes.io/bound-by-controller';
@@ -104,7 +104,7 @@ async function reclaim(context: ControllerContext, cachedVolume: PersistentVolum
     return markFailed('VolumeFailedRecycle', 'No recycler plugin found for the volume!');
   const isLocal = isLocallyProvisioned(volume);
   if (policy !== 'Delete' || (!isLocal && hasExternalDeleter(volume))) return;
-  const failureReason = isLocal ? await removeData(context, volume) : deletionErrorOf(volume);
+  const failureReason = isLocal ? await removeVolumeData(context, volume) : deletionErrorOf(volume);
   if (failureReason !== undefined) return markFailed('VolumeFailedDelete', failureReason);
   const { name, uid } = volume.metadata;
   await ignoringNotFound(

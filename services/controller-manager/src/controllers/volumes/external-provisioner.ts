@@ -12,7 +12,7 @@ import { ignoringNotFound } from '../../common/claim.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { persistentVolumeClaimKind, persistentVolumeKind, storageClassKind } from '../../kinds.js';
 import { storageClassNameOf, provisionerAnnotation, selectedNodeAnnotation } from './volume-match.js';
-import { provision, removeData } from './volume-provisioner.js';
+import { provision, removeVolumeData } from './volume-provisioner.js';
 
 /** A pending PVC is retried after this time, because a node may have become ready. */
 const retryMs = 15_000;
@@ -68,7 +68,7 @@ async function deleteIfReleased(context: ControllerContext, name: string, callCo
   if (volume?.status?.phase !== 'Released' || !isLocallyProvisioned(volume)) return;
   const { uid, deletionTimestamp } = volume.metadata;
   if (volume.spec?.persistentVolumeReclaimPolicy !== 'Delete' || deletionTimestamp !== undefined) return;
-  const failure = await removeData(context, volume);
+  const failure = await removeVolumeData(context, volume);
   if (failure === undefined)
     await ignoringNotFound(
       context.client.for(persistentVolumeKind).delete({ name }, { preconditions: { uid } }, callContext),

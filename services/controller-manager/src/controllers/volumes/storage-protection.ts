@@ -1,6 +1,6 @@
 import { type PersistentVolume, type PersistentVolumeClaim, type Pod, podKind } from '@kubelab/api';
 import { attributesClassesOf, claimNamesOf } from '@kubelab/api/pod-claims';
-import { protect } from '../../common/protection.js';
+import { protectWithFinalizer } from '../../common/protection.js';
 import type { Controller } from '../../controller.js';
 import { attributesClassKind, persistentVolumeClaimKind, persistentVolumeKind } from '../../kinds.js';
 import { isOwnedBy } from '../../owners.js';
@@ -36,7 +36,7 @@ export const claimProtection: Controller = {
     context
       .informer<Pod>(podKind)
       .addHandlers({ changed: (pod) => isShutDown(pod) && enqueueReferenced(pod), deleted: enqueueReferenced });
-    return protect<PersistentVolumeClaim>(context, queue, {
+    return protectWithFinalizer<PersistentVolumeClaim>(context, queue, {
       kind: persistentVolumeClaimKind,
       finalizer: 'kubernetes.io/pvc-protection',
       isInUse: async (claim, callContext) => {
@@ -55,7 +55,7 @@ export const volumeProtection: Controller = {
   name: 'persistentvolume-protection',
   workers: 1,
   start: (context, queue) =>
-    protect<PersistentVolume>(context, queue, {
+    protectWithFinalizer<PersistentVolume>(context, queue, {
       kind: persistentVolumeKind,
       finalizer: 'kubernetes.io/pv-protection',
       isInUse: ({ status }) => status?.phase === 'Bound',
@@ -74,7 +74,7 @@ export const attributesClassProtection: Controller = {
     };
     claims.addHandlers({ changed: (_claim, old) => old && enqueueReferenced(old), deleted: enqueueReferenced });
     volumes.addHandlers({ changed: (_volume, old) => old && enqueueReferenced(old), deleted: enqueueReferenced });
-    return protect(context, queue, {
+    return protectWithFinalizer(context, queue, {
       kind: attributesClassKind,
       finalizer: 'kubernetes.io/vac-protection',
       isInUse: ({ metadata }) =>

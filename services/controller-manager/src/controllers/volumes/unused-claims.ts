@@ -35,12 +35,12 @@ export const unusedClaimController: Controller = {
     const claims = context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind);
     const pods = context.informer<Pod>(podKind);
     const users = pods.index(claimKeysOf);
-    const revisit = (pod: Pod) => {
+    const enqueueClaimsOf = (pod: Pod) => {
       for (const key of claimKeysOf(pod)) queue.add(key);
     };
     pods.addHandlers({
-      changed: (pod, old) => (old === undefined || isFinished(pod)) && revisit(pod),
-      deleted: revisit,
+      changed: (pod, old) => (old === undefined || isFinished(pod)) && enqueueClaimsOf(pod),
+      deleted: enqueueClaimsOf,
     });
     claims.addHandlers({ changed: (claim) => queue.add(keyOf(claim)) });
     return async (key, callContext) => {

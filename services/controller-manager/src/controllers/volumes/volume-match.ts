@@ -67,10 +67,10 @@ export function findVolume(
   volumes: readonly PersistentVolume[],
   claim: PersistentVolumeClaim,
 ): PersistentVolume | undefined {
-  const reserved = volumes.find(
+  const reservedVolume = volumes.find(
     (volume) => isReservedFor(volume, claim) && describeMismatch(volume, claim, { anyClass: true }) === undefined,
   );
-  if (reserved !== undefined) return reserved;
+  if (reservedVolume !== undefined) return reservedVolume;
   const matchingVolumes = volumes.filter(
     (volume) =>
       volume.spec?.claimRef === undefined &&

@@ -69,7 +69,7 @@ export async function provision(
   }
   const name = `pvc-${claim.metadata.uid}`;
   const { path, shared } = storageClass.parameters ?? {};
-  const root = path ?? context.options.localVolumeDir;
+  const rootDirectory = path ?? context.options.localVolumeDir;
   const folderAnnotations: Record<string, string> =
     path === undefined ? { [inDefaultFolderAnnotation]: 'true' } : {};
   const { namespace, uid } = claim.metadata;
@@ -91,7 +91,7 @@ export async function provision(
         ...(namespace === undefined ? {} : { namespace }),
         ...(uid === undefined ? {} : { uid }),
       },
-      hostPath: { path: `${root}/${name}`, type: 'DirectoryOrCreate' },
+      hostPath: { path: `${rootDirectory}/${name}`, type: 'DirectoryOrCreate' },
       ...(shared !== 'true' && { nodeAffinity: { required: { nodeSelectorTerms: [nodeSelectorTerm] } } }),
     },
   };
@@ -111,7 +111,7 @@ export async function provision(
  * `pvc-UID`, is deleted. This works only if the nodes share this machine (docs/reference/differences.md).
  * Returns an error message if the directory has another name.
  */
-export async function removeData(
+export async function removeVolumeData(
   context: ControllerContext,
   volume: PersistentVolume,
 ): Promise<string | undefined> {

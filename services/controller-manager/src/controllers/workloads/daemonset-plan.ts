@@ -83,7 +83,7 @@ interface DaemonNode {
 export interface DaemonPlan {
   /** The names of the nodes on which to create a pod. */
   readonly nodesNeedingPod: readonly string[];
-  readonly remove: readonly Pod[];
+  readonly podsToDelete: readonly Pod[];
 }
 
 /** `template` is a pod of the current revision, with its labels. */
@@ -125,8 +125,8 @@ export function buildDaemonSetState(
 /** Returns the node of a pod, or the one to which it is pinned if the scheduler has not bound it yet. */
 function targetOf({ spec }: Pod): string | undefined {
   if (spec?.nodeName) return spec.nodeName;
-  const required = spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
-  const fields = required?.nodeSelectorTerms.flatMap((term) => term.matchFields ?? []) ?? [];
+  const requiredAffinity = spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
+  const fields = requiredAffinity?.nodeSelectorTerms.flatMap((term) => term.matchFields ?? []) ?? [];
   return fields.find((field) => field.key === 'metadata.name')?.values?.[0];
 }
 
@@ -140,21 +140,21 @@ function surgeMaxOf(set: DaemonSet, desiredCount: number): number {
 export function planDaemons(state: DaemonSetState): DaemonPlan & { readonly finishedPods: readonly Pod[] } {
   const surges = surgeMaxOf(state.set, 1) > 0;
   const nodesNeedingPod: string[] = [];
-  const remove = [...state.stranded];
+  const podsToDelete = [...state.stranded];
   const finishedPods: Pod[] = [];
   for (const { name, shouldRun, mayStay, pods } of state.nodes) {
     const staying = pods.filter((pod) => !isTerminating(pod));
     if (!mayStay) {
-      remove.push(...staying);
+      podsToDelete.push(...staying);
       continue;
     }
     finishedPods.push(...staying.filter(isFinished));
     const activePods = staying.filter(isActive);
     // Without a surge, a terminating pod still occupies its node.
     if (shouldRun && (surges ? staying : pods).length === 0) nodesNeedingPod.push(name);
-    remove.push(...(surges ? surplusOfSurge(state, activePods) : activePods.slice(1)));
+    podsToDelete.push(...(surges ? surplusOfSurge(state, activePods) : activePods.slice(1)));
   }
-  return { nodesNeedingPod, remove, finishedPods };
+  return { nodesNeedingPod, podsToDelete, finishedPods };
 }
 
 /**
@@ -171,29 +171,29 @@ function surplusOfSurge({ isUpdated, isAvailable }: DaemonSetState, activePods: 
 /** Plans the next steps of a rolling update. Call it if `planDaemons` leaves nothing to do. */
 export function planDaemonUpdate({ set, nodes, isUpdated, isAvailable }: DaemonSetState): DaemonPlan {
   const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};
-  if (type === 'OnDelete') return { nodesNeedingPod: [], remove: [] };
+  if (type === 'OnDelete') return { nodesNeedingPod: [], podsToDelete: [] };
   const desiredCount = nodes.filter(({ shouldRun }) => shouldRun).length;
   const nodeStates = nodes.map((node) => ({ ...node, pods: node.pods.filter(isActive) }));
   const hasAvailablePod = ({ pods }: DaemonNode) => pods.some(isAvailable);
   const availableCount = nodeStates.filter(hasAvailablePod).length;
   const outdatedNodes = nodeStates.filter(({ pods }) => pods.length === 1 && !pods.some(isUpdated));
   // Replacing a pod that is not available costs no availability.
-  const chooseNodes = (candidates: readonly DaemonNode[], room: number) => [
+  const chooseNodes = (candidates: readonly DaemonNode[], budget: number) => [
     ...candidates.filter((node) => !hasAvailablePod(node)),
-    ...candidates.filter(hasAvailablePod).slice(0, Math.max(0, room)),
+    ...candidates.filter(hasAvailablePod).slice(0, Math.max(0, budget)),
   ];
   const surgeMax = surgeMaxOf(set, desiredCount);
   if (surgeMax === 0) {
     const unavailableMax = resolvePercent(rollingUpdate?.maxUnavailable ?? 1, desiredCount, Math.ceil);
-    const room = Math.max(unavailableMax, Math.min(1, desiredCount)) - (nodeStates.length - availableCount);
-    return { nodesNeedingPod: [], remove: chooseNodes(outdatedNodes, room).flatMap(({ pods }) => pods) };
+    const budget = Math.max(unavailableMax, Math.min(1, desiredCount)) - (nodeStates.length - availableCount);
+    return { nodesNeedingPod: [], podsToDelete: chooseNodes(outdatedNodes, budget).flatMap(({ pods }) => pods) };
   }
   const surging = nodeStates.filter(({ pods }) => pods.length > 1).length;
   const eligibleNodes = outdatedNodes.filter(({ shouldRun }) => shouldRun);
   const misscheduledNodes = outdatedNodes.filter(({ shouldRun }) => !shouldRun);
   return {
     nodesNeedingPod: chooseNodes(eligibleNodes, surgeMax - surging).map(({ name }) => name),
-    remove: chooseNodes(misscheduledNodes, availableCount - desiredCount).flatMap(({ pods }) => pods),
+    podsToDelete: chooseNodes(misscheduledNodes, availableCount - desiredCount).flatMap(({ pods }) => pods),
   };
 }
 

@@ -126,15 +126,15 @@ class DaemonManager {
     return undefined;
   }
 
-  #plan(key: string, state: DaemonSetState, callContext: CallContext): DaemonPlan {
-    const { nodesNeedingPod, remove, finishedPods } = planDaemons(state);
+  #planPods(key: string, state: DaemonSetState, callContext: CallContext): DaemonPlan {
+    const { nodesNeedingPod, podsToDelete, finishedPods } = planDaemons(state);
     const finishedPodsToDelete = finishedPods.filter(
       (pod) => pod.status?.phase !== 'Failed' || !this.#isBackingOff(key, state.set, pod),
     );
     for (const pod of finishedPodsToDelete)
       this.#context.events.record(state.set, { trace: callContext.trace, ...buildFinishedPodEvent(pod) });
-    if (nodesNeedingPod.length + remove.length + finishedPodsToDelete.length === 0) return planDaemonUpdate(state);
-    return { nodesNeedingPod, remove: [...remove, ...finishedPodsToDelete] };
+    if (nodesNeedingPod.length + podsToDelete.length + finishedPodsToDelete.length === 0) return planDaemonUpdate(state);
+    return { nodesNeedingPod, podsToDelete: [...podsToDelete, ...finishedPodsToDelete] };
   }
 
   async #syncPods(
@@ -145,8 +145,8 @@ class DaemonManager {
   ): Promise<Error | undefined> {
     const context = this.#context;
     const { set } = state;
-    const plan = this.#plan(key, state, callContext);
-    const toDelete = plan.remove.slice(0, burstMax);
+    const plan = this.#planPods(key, state, callContext);
+    const toDelete = plan.podsToDelete.slice(0, burstMax);
     const create = plan.nodesNeedingPod.slice(0, burstMax);
     if (toDelete.length + create.length === 0) return undefined;
     const uids = toDelete.map(({ metadata }) => metadata.uid ?? '');

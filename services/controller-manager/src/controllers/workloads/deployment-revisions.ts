@@ -91,7 +91,7 @@ export function missingAnnotations(
  * Returns the Deployment's metadata with the revision of the current ReplicaSet. Returns the same object if
  * nothing changes.
  */
-export function revisedMetadata(
+export function metadataWithRevision(
   { metadata }: Deployment,
   currentSet: ReplicaSet | undefined,
 ): Deployment['metadata'] {
@@ -125,7 +125,7 @@ export function buildReplicaSet(deployment: Deployment, oldSets: readonly Replic
 }
 
 /** Returns the Deployment with the template and the annotations that it had when the set was current. */
-export function revertedTo(deployment: Deployment, set: ReplicaSet): Deployment {
+export function rollBackTo(deployment: Deployment, set: ReplicaSet): Deployment {
   const { metadata, spec } = deployment;
   const annotations = Object.fromEntries([
     ...Object.entries(metadata.annotations ?? {}).filter(([key]) => annotationsToSkip.has(key)),

@@ -40,10 +40,10 @@ export function computeNextSize(deployment: Deployment, size: number, oldSets: r
 function scaleDown(deployment: Deployment, currentSet: ReplicaSet, oldSets: readonly ReplicaSet[]): ScaleStep[] {
   const minAvailable = (deployment.spec?.replicas ?? 1) - maxUnavailableOf(deployment);
   const steps: ScaleStep[] = [];
-  const shrink = (sets: readonly ReplicaSet[], budget: number, removable: (set: ReplicaSet) => number) => {
+  const shrink = (sets: readonly ReplicaSet[], budget: number, removableCountOf: (set: ReplicaSet) => number) => {
     let remainingBudget = budget;
     return sets.map((set) => {
-      const reduction = Math.min(removable(set), remainingBudget);
+      const reduction = Math.min(removableCountOf(set), remainingBudget);
       if (reduction <= 0 || set.spec === undefined) return set;
       remainingBudget -= reduction;
       const replicas = sizeOf(set) - reduction;
@@ -97,7 +97,7 @@ export function scaleProportionally(
   const sorted = [...used].sort((a, b) => sizeOf(b) - sizeOf(a) || tie(a, b));
   let assignedDelta = 0;
   const steps = sorted.map((set) => {
-    const share = totalDelta === assignedDelta ? 0 : proportion(deployment, set, totalDelta, assignedDelta);
+    const share = totalDelta === assignedDelta ? 0 : computeShare(deployment, set, totalDelta, assignedDelta);
     assignedDelta += share;
     return { set, replicas: sizeOf(set) + share };
   });
@@ -118,7 +118,7 @@ function isSaturated(deployment: Deployment, currentSet: ReplicaSet): boolean {
  * Returns a set's share of the replicas to add (or to remove, if negative), in proportion to
  * its previous part of the total.
  */
-function proportion(deployment: Deployment, set: ReplicaSet, totalDelta: number, assignedDelta: number): number {
+function computeShare(deployment: Deployment, set: ReplicaSet, totalDelta: number, assignedDelta: number): number {
   const desiredReplicas = deployment.spec?.replicas ?? 1;
   const previousMax = Number(set.metadata.annotations?.[maxReplicasAnnotation] ?? 0) || (deployment.status?.replicas ?? 0);
   const share =

@@ -132,10 +132,10 @@ export async function pruneOldReplicaSets(
   callContext: CallContext,
 ): Promise<void> {
   const limit = deployment.spec?.revisionHistoryLimit ?? 10;
-  const remaining = old.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
-  const excessSets = remaining
+  const liveSets = old.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  const excessSets = liveSets
     .sort(byRevision)
-    .slice(0, Math.max(0, remaining.length - limit))
+    .slice(0, Math.max(0, liveSets.length - limit))
     .filter((set) => (set.spec?.replicas ?? 0) === 0 && (set.status?.replicas ?? 0) === 0)
     .filter(({ metadata, status }) => (metadata.generation ?? 0) <= (status?.observedGeneration ?? 0));
   for (const { metadata } of excessSets) {

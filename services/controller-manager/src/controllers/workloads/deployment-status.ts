@@ -14,11 +14,11 @@ export interface DeploymentReplicaSets {
 
 type ConditionState = Pick<DeploymentCondition, 'status' | 'reason' | 'message'>;
 
-const progressing = 'Progressing';
+const progressingType = 'Progressing';
 const completedReason = 'NewReplicaSetAvailable';
 const timedOut = 'ProgressDeadlineExceeded';
-const paused = { status: 'Unknown', reason: 'DeploymentPaused', message: 'Deployment is paused' };
-const resumed = { status: 'Unknown', reason: 'DeploymentResumed', message: 'Deployment is resumed' };
+const pausedState = { status: 'Unknown', reason: 'DeploymentPaused', message: 'Deployment is paused' };
+const resumedState = { status: 'Unknown', reason: 'DeploymentResumed', message: 'Deployment is resumed' };
 const availableCondition = {
   type: 'Available',
   status: 'True',
@@ -78,7 +78,7 @@ export function withProgress(deployment: Deployment, state: ConditionState, nowM
   if (!hasDeadline(deployment)) return deployment;
   return {
     ...deployment,
-    status: ensureCondition(deployment.status ?? {}, { type: progressing, ...state }, nowMs),
+    status: ensureCondition(deployment.status ?? {}, { type: progressingType, ...state }, nowMs),
   };
 }
 
@@ -91,10 +91,10 @@ export function withPauseAndStart(
   current: ReplicaSet | undefined,
   nowMs: number,
 ): Deployment {
-  const existingCondition = findCondition(deployment.status, progressing);
+  const existingCondition = findCondition(deployment.status, progressingType);
   if (existingCondition?.reason === timedOut) return deployment;
-  if (deployment.spec?.paused === true) return withProgress(deployment, paused, nowMs);
-  if (existingCondition?.reason === paused.reason) return withProgress(deployment, resumed, nowMs);
+  if (deployment.spec?.paused === true) return withProgress(deployment, pausedState, nowMs);
+  if (existingCondition?.reason === pausedState.reason) return withProgress(deployment, resumedState, nowMs);
   if (existingCondition !== undefined || current === undefined) return deployment;
   const message = `Found new replica set "${current.metadata.name}"`;
   return withProgress(deployment, { status: 'True', reason: 'FoundNewReplicaSet', message }, nowMs);
@@ -125,7 +125,7 @@ export function statusWithCounts(deployment: Deployment, sets: DeploymentReplica
  * Like statusWithCounts(), but also computes ReplicaFailure, and Progressing, which `kubectl rollout status`
  * reads.
  */
-export function rolloutStatus(deployment: Deployment, sets: DeploymentReplicaSets, nowMs: number): DeploymentStatus {
+export function computeRolloutStatus(deployment: Deployment, sets: DeploymentReplicaSets, nowMs: number): DeploymentStatus {
   const status = updateProgressing(deployment, sets.currentSet, statusWithCounts(deployment, sets, nowMs), nowMs);
   const failure = allSetsOf(sets)
     .flatMap((set) => set.status?.conditions ?? [])
@@ -142,15 +142,15 @@ function updateProgressing(
   newStatus: DeploymentStatus,
   nowMs: number,
 ): DeploymentStatus {
-  if (!hasDeadline(deployment)) return withoutCondition(newStatus, progressing);
+  if (!hasDeadline(deployment)) return withoutCondition(newStatus, progressingType);
   if (
     newStatus.replicas === newStatus.updatedReplicas &&
-    findCondition(newStatus, progressing)?.reason === completedReason
+    findCondition(newStatus, progressingType)?.reason === completedReason
   )
     return newStatus;
   const { kind, metadata } = current ?? deployment;
   const progressCondition = (status: string, reason: string, text: string) => ({
-    type: progressing,
+    type: progressingType,
     status,
     reason,
     message: `${kind} "${metadata.name}" ${text}.`,
@@ -174,7 +174,7 @@ function hasProgressed(oldStatus: DeploymentStatus, newStatus: DeploymentStatus)
 
 /** Returns the time until the rollout counts as stuck, or undefined if no deadline is running. */
 export function msUntilDeadline({ spec, status }: Deployment, nowMs: number): number | undefined {
-  const { reason, lastUpdateTime } = findCondition(status, progressing) ?? {};
+  const { reason, lastUpdateTime } = findCondition(status, progressingType) ?? {};
   if (lastUpdateTime === undefined || reason === completedReason || reason === timedOut) return undefined;
   return Date.parse(lastUpdateTime) + (spec?.progressDeadlineSeconds ?? 600) * 1000 - nowMs;
 }

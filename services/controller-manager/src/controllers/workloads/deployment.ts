@@ -13,7 +13,7 @@ import { watchOwned } from '../../common/follow-owned.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { controllerOf, isOwnedBy } from '../../owners.js';
 import { isFinished } from '../../pods.js';
-import { currentSetOf, revisedMetadata } from './deployment-revisions.js';
+import { currentSetOf, metadataWithRevision } from './deployment-revisions.js';
 import { planRollback } from './deployment-rollback.js';
 import { isScaling, planRollout, scaleProportionally } from './deployment-rollout.js';
 import { pruneOldReplicaSets, createReplicaSet, scale, syncCurrentSet } from './deployment-sets.js';
@@ -21,7 +21,7 @@ import {
   statusWithCounts,
   msUntilDeadline,
   isComplete,
-  rolloutStatus,
+  computeRolloutStatus,
   type DeploymentReplicaSets,
   withPauseAndStart,
   withProgress,
@@ -78,7 +78,7 @@ async function reconcile(
     ? await advanceRollout(context, deployment, sets, callContext)
     : {
         ...deployment,
-        metadata: revisedMetadata(deployment, sets.currentSet),
+        metadata: metadataWithRevision(deployment, sets.currentSet),
         status: statusWithCounts(deployment, sets, nowMs),
       };
   // The revision is written with the status, because changing the annotation through the status subresource
@@ -118,11 +118,11 @@ async function syncReplicas(
   callContext: CallContext,
 ): Promise<boolean> {
   const all = currentSet === undefined ? oldSets : [...oldSets, currentSet];
-  const paused = deployment.spec?.paused === true;
-  const steps = paused || isScaling(deployment, all) ? scaleProportionally(deployment, all, currentSet) : [];
+  const isPaused = deployment.spec?.paused === true;
+  const steps = isPaused || isScaling(deployment, all) ? scaleProportionally(deployment, all, currentSet) : [];
   for (const step of steps) await scale(context, deployment, step, callContext);
-  if (paused) await pruneOldReplicaSets(context, deployment, oldSets, callContext);
-  return !paused && steps.length === 0;
+  if (isPaused) await pruneOldReplicaSets(context, deployment, oldSets, callContext);
+  return !isPaused && steps.length === 0;
 }
 
 /** Performs the next steps of the rollout. Returns the Deployment with its new revision and status. */
@@ -146,8 +146,8 @@ async function advanceRollout(
     await scale(context, deployment, step, callContext);
   // Delete old sets only after the rollout, because an undo may need the previous set.
   if (isComplete(deployment, deployment.status)) await pruneOldReplicaSets(context, deployment, oldSets, callContext);
-  const status = rolloutStatus(deployment, { currentSet, oldSets }, nowMs);
-  return { ...deployment, metadata: revisedMetadata(deployment, currentSet), status };
+  const status = computeRolloutStatus(deployment, { currentSet, oldSets }, nowMs);
+  return { ...deployment, metadata: metadataWithRevision(deployment, currentSet), status };
 }
 
 /**

@@ -24,12 +24,12 @@ import { controllerOf } from '../../owners.js';
 import { availability, isActive, isFinished, isReady, isTerminating } from '../../pods.js';
 
 /** The common part of ReplicaSet and ReplicationController. */
-export interface Replicated extends KubeObject {
+export interface ReplicaSetLike extends KubeObject {
   spec?: { replicas?: number; minReadySeconds?: number; template?: PodTemplateSpec };
   status?: ReplicaSetStatus;
 }
 
-interface ReplicaKind<T extends Replicated> {
+interface ReplicaKind<T extends ReplicaSetLike> {
   readonly name: string;
   readonly eventSource: string;
   readonly kind: KindInfo;
@@ -40,9 +40,9 @@ interface ReplicaKind<T extends Replicated> {
  * Ranks pods for a scale-down: first by the pod-deletion-cost annotation, then preferring nodes that run more
  * related pods.
  */
-function createDeletionCosts(related: readonly Pod[]): (pod: Pod) => number[] {
+function createDeletionCosts(relatedPods: readonly Pod[]): (pod: Pod) => number[] {
   const podsPerNode = new Map<string | undefined, number>();
-  for (const { spec } of related) podsPerNode.set(spec?.nodeName, (podsPerNode.get(spec?.nodeName) ?? 0) + 1);
+  for (const { spec } of relatedPods) podsPerNode.set(spec?.nodeName, (podsPerNode.get(spec?.nodeName) ?? 0) + 1);
   return ({ metadata, spec }) => [
     Number(metadata.annotations?.['controller.kubernetes.io/pod-deletion-cost'] ?? 0),
     -(podsPerNode.get(spec?.nodeName) ?? 0),
@@ -52,44 +52,44 @@ function createDeletionCosts(related: readonly Pod[]): (pod: Pod) => number[] {
 /**
  * Creates a controller that keeps the requested number of pods, for ReplicaSets and ReplicationControllers.
  */
-export function replicasController<T extends Replicated>(replicated: ReplicaKind<T>): Controller {
+export function createReplicaController<T extends ReplicaSetLike>(replicaKind: ReplicaKind<T>): Controller {
   return {
-    name: replicated.name,
-    eventSource: replicated.eventSource,
+    name: replicaKind.name,
+    eventSource: replicaKind.eventSource,
     workers: 4,
     start: (context, queue) => {
-      const manager = new ReplicaManager(context, queue, replicated);
+      const manager = new ReplicaManager(context, queue, replicaKind);
       manager.watch();
       return (key, callContext) => manager.reconcile(key, callContext);
     },
   };
 }
 
-class ReplicaManager<T extends Replicated> {
+class ReplicaManager<T extends ReplicaSetLike> {
   readonly #context: ControllerContext;
   readonly #queue: WorkQueue;
-  readonly #replicated: ReplicaKind<T>;
+  readonly #replicaKind: ReplicaKind<T>;
   readonly #expectations = new Expectations();
 
-  constructor(context: ControllerContext, queue: WorkQueue, replicated: ReplicaKind<T>) {
+  constructor(context: ControllerContext, queue: WorkQueue, replicaKind: ReplicaKind<T>) {
     this.#context = context;
     this.#queue = queue;
-    this.#replicated = replicated;
+    this.#replicaKind = replicaKind;
   }
 
   watch(): void {
     const queue = this.#queue;
     const expectations = this.#expectations;
-    this.#context.informer<T>(this.#replicated.kind).addHandlers({
+    this.#context.informer<T>(this.#replicaKind.kind).addHandlers({
       changed: (set, _old, trace) => queue.add(keyOf(set), trace),
       deleted: (set) => expectations.forget(keyOf(set)),
     });
-    watchOwnedPods(this.#context, this.#replicated, queue, expectations);
+    watchOwnedPods(this.#context, this.#replicaKind, queue, expectations);
   }
 
   async reconcile(key: string, callContext: CallContext): Promise<undefined> {
     const { world } = this.#context;
-    const { kind, selectorOf } = this.#replicated;
+    const { kind, selectorOf } = this.#replicaKind;
     const set = this.#context.informer<T>(kind).get(key);
     if (set?.spec === undefined) {
       this.#expectations.forget(key);
@@ -133,7 +133,7 @@ class ReplicaManager<T extends Replicated> {
   ): Promise<ApiError | undefined> {
     const context = this.#context;
     const expectations = this.#expectations;
-    const { kind } = this.#replicated;
+    const { kind } = this.#replicaKind;
     const surplusCount = activePods.length - (set.spec?.replicas ?? 1);
     const nowMs = context.world.clock.monotonicMs();
     if (surplusCount === 0) return undefined;
@@ -144,7 +144,7 @@ class ReplicaManager<T extends Replicated> {
       const create = (pod: Pod, podCall: CallContext) => createPod(context, set, pod, podCall);
       return slowStart(pods, callContext, create, () => expectations.creationObserved(key));
     }
-    const toDelete = sortForDeletion(activePods, createDeletionCosts(this.#related(set))).slice(
+    const toDelete = sortForDeletion(activePods, createDeletionCosts(this.#findRelatedPods(set))).slice(
       0,
       Math.min(surplusCount, burstMax),
     );
@@ -157,12 +157,12 @@ class ReplicaManager<T extends Replicated> {
    * Returns the active pods of all sets with the same owner, so that a rollout first removes pods from the
    * most crowded nodes.
    */
-  #related(set: T): Pod[] {
+  #findRelatedPods(set: T): Pod[] {
     const { namespace } = set.metadata;
     const ownerUid = controllerOf(set)?.uid;
     if (ownerUid === undefined) return [];
     const siblings = this.#context
-      .informer<T>(this.#replicated.kind)
+      .informer<T>(this.#replicaKind.kind)
       .inNamespace(namespace)
       .filter((candidate) => controllerOf(candidate)?.uid === ownerUid);
     const uids = new Set(siblings.map((sibling) => sibling.metadata.uid));
@@ -188,13 +188,13 @@ class ReplicaManager<T extends Replicated> {
       observedGeneration: set.metadata.generation ?? 0,
       ...(conditions.length === 0 ? {} : { conditions }),
     };
-    if (sameStatus(this.#replicated.kind, status, set.status)) return;
-    await this.#context.client.for<T>(this.#replicated.kind).updateStatus({ ...set, status }, callContext);
+    if (sameStatus(this.#replicaKind.kind, status, set.status)) return;
+    await this.#context.client.for<T>(this.#replicaKind.kind).updateStatus({ ...set, status }, callContext);
   }
 
   #terminating({ metadata: { namespace, uid } }: T): Pick<ReplicaSetStatus, 'terminatingReplicas'> {
     const isFeatureEnabled = hasFeature(this.#context.world, 'DeploymentReplicaSetTerminatingReplicas');
-    if (!isFeatureEnabled || this.#replicated.kind !== replicaSetKind) return {};
+    if (!isFeatureEnabled || this.#replicaKind.kind !== replicaSetKind) return {};
     const pods = this.#context.informer<Pod>(podKind).inNamespace(namespace);
     const terminating = pods.filter(
       (pod) => isTerminating(pod) && !isFinished(pod) && controllerOf(pod)?.uid === uid,

@@ -1,8 +1,8 @@
 import { type ReplicaSet, type ReplicationController, replicaSetKind } from '@kubelab/api';
 import { replicationControllerKind } from '../../kinds.js';
-import { replicasController } from './replicas.js';
+import { createReplicaController } from './replicas.js';
 
-export const replicaSetController = replicasController<ReplicaSet>({
+export const replicaSetController = createReplicaController<ReplicaSet>({
   name: 'replicaset',
   eventSource: 'replicaset-controller',
   kind: replicaSetKind,
@@ -10,7 +10,7 @@ export const replicaSetController = replicasController<ReplicaSet>({
 });
 
 /** ReplicationControllers have a selector that is a plain map and defaults to the template's labels. */
-export const replicationController = replicasController<ReplicationController>({
+export const replicationController = createReplicaController<ReplicationController>({
   name: 'replicationcontroller',
   eventSource: 'replication-controller',
   kind: replicationControllerKind,

@@ -12,7 +12,7 @@ const podNameLabel = 'statefulset.kubernetes.io/pod-name';
 const podIndexLabel = 'apps.kubernetes.io/pod-index';
 
 /** Builds a StatefulSet pod with the identity of its ordinal: name, hostname, labels and claims. */
-export function podOfOrdinal(
+export function buildStatefulPod(
   set: StatefulSet,
   ordinal: number,
   revision: { readonly name: string; readonly template: PodTemplateSpec | undefined },

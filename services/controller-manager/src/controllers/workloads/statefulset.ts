@@ -26,7 +26,7 @@ import {
   planStatefulSet,
   type Step,
 } from './statefulset-plan.js';
-import { createStatefulPod, deleteStatefulPod, podOfOrdinal, repairStatefulPod } from './statefulset-pods.js';
+import { createStatefulPod, deleteStatefulPod, buildStatefulPod, repairStatefulPod } from './statefulset-pods.js';
 
 /**
  * Manages pods that have stable names, ordinals and volumes. Pod names are deterministic, so the apiserver
@@ -149,14 +149,14 @@ async function applySteps(
     readonly current: ControllerRevision;
     readonly update: ControllerRevision;
   },
-  planned: readonly Step[],
+  plannedSteps: readonly Step[],
   callContext: CallContext,
 ): Promise<void> {
   const { key, set, pods, current, update } = state;
   const informer = context.informer<Pod>(podKind);
   // Skip pods that have changed since they were read. If a pod is already deleted, no event would confirm its
   // deletion.
-  const steps = planned.filter((step) =>
+  const steps = plannedSteps.filter((step) =>
     step.do === 'create'
       ? !hasStaleClaim(context, set, step.ordinal)
       : informer.get(keyOf(step.pod)) === step.pod,
@@ -173,7 +173,7 @@ async function applySteps(
     const { ordinal } = step;
     const revision = needsCurrentRevision(set, ordinal, currentReplicas) ? current : update;
     const template = templateOf(revision) ?? set.spec?.template;
-    const pod = podOfOrdinal(set, ordinal, { name: revision.metadata.name, template });
+    const pod = buildStatefulPod(set, ordinal, { name: revision.metadata.name, template });
     await createStatefulPod(context, set, { pod, ordinal }, callContext);
   }
 }

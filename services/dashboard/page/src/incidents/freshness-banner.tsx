@@ -16,12 +16,12 @@ const staleAfterMs = 6_000;
 export function FreshnessBanner(props: {
   readonly freshness: Freshness | undefined;
   /** When the data arrived. */
-  readonly receivedMs: ReadonlySignal<number | undefined>;
+  readonly receivedAtMs: ReadonlySignal<number | undefined>;
   readonly error: string | undefined;
 }) {
-  const { freshness, receivedMs, error } = props;
-  if (receivedMs.value === undefined) return null;
-  const waitedMs = nowMs.value - receivedMs.value;
+  const { freshness, receivedAtMs, error } = props;
+  if (receivedAtMs.value === undefined) return null;
+  const waitedMs = nowMs.value - receivedAtMs.value;
   // Skip the age check for an in-browser cluster: its clock can run fast, which would make fresh data look
   // stale.
   if (error || (waitedMs > staleAfterMs && tab.value === undefined))

@@ -3,7 +3,7 @@ import type { Markup } from '@kubelab/history/incident-markup';
 import { incidentStyles } from '@kubelab/history/incident-styles';
 import { headingMarkup, incidentMarkup } from '@kubelab/history/incident-view';
 import type { Incident, IncidentStep } from '@kubelab/history/incidents';
-import { componentOf, paddedPeriod, podLogMs, podOf, timelineRows } from '@kubelab/history/timeline';
+import { componentOf, paddedPeriod, podLogLookbackMs, podOf, timelineRows } from '@kubelab/history/timeline';
 import { type ComponentChild, h } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { ApiError } from '../api.js';
@@ -13,7 +13,7 @@ import { FreshnessBanner } from './freshness-banner.js';
 import { useHistoryQuery } from './use-history-query.js';
 
 /** The polling interval for each incident state. */
-const refreshMs = { ongoing: 500, recovered: 1_000, resolved: 2_000, unknown: 2_000 } as const;
+const refreshMsByState = { ongoing: 500, recovered: 1_000, resolved: 2_000, unknown: 2_000 } as const;
 
 // These styles are shared with the "Save as HTML" export. They use a constructed sheet, because the
 // dashboard's content security policy forbids a style element.
@@ -27,12 +27,12 @@ export function IncidentDetail({ id }: { readonly id: string }) {
   const { data, receivedMs, error } = useHistoryQuery<Incident>(
     'incident',
     request,
-    ({ state }) => refreshMs[state],
+    ({ state }) => refreshMsByState[state],
   );
   if (data !== undefined)
     return (
       <IncidentReport incident={data} routeId={id}>
-        <FreshnessBanner freshness={data.freshness} receivedMs={receivedMs} error={error?.message} />
+        <FreshnessBanner freshness={data.freshness} receivedAtMs={receivedMs} error={error?.message} />
         {data.requestedId === undefined || data.requestedId === data.id ? null : (
           <p class="banner banner-warn">Incident {data.requestedId} was merged into this one.</p>
         )}
@@ -116,7 +116,7 @@ function linksForStep({
   // history-0) only observed the exit.
   const component = (kind.startsWith('component.') ? componentOf(subject) : undefined) ?? instance;
   const podLogLink =
-    pod && viewLink('/logs', { ...pod, sinceMs: period.sinceMs - podLogMs, untilMs: period.untilMs });
+    pod && viewLink('/logs', { ...pod, sinceMs: period.sinceMs - podLogLookbackMs, untilMs: period.untilMs });
   return [
     { text: 'log', href: viewLink('/logs', { component, ...period }) },
     ...(podLogLink === undefined ? [] : [{ text: 'pod’s log', href: podLogLink }]),

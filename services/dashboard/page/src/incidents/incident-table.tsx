@@ -23,7 +23,7 @@ export function IncidentTable() {
         <h1>Incidents</h1>
         <p class="muted">Failures, and how the cluster responded to them.</p>
       </header>
-      <FreshnessBanner freshness={data?.freshness} receivedMs={receivedMs} error={error?.message} />
+      <FreshnessBanner freshness={data?.freshness} receivedAtMs={receivedMs} error={error?.message} />
       {error === undefined || data !== undefined ? null : (
         <Notice tone="bad" title="Incidents could not be loaded">
           {error.message}

@@ -14,13 +14,13 @@ export interface QueryState<Result> {
 }
 
 /**
- * Polls the history service (history-0) while the browser tab is visible. `pauseMs` computes the next delay
+ * Polls the history service (history-0) while the browser tab is visible. `pollDelayMs` computes the next delay
  * from each response.
  */
 export function useHistoryQuery<Result>(
   method: string,
   request: object,
-  pauseMs: (response: Result) => number,
+  pollDelayMs: (response: Result) => number,
 ): QueryState<Result> {
   const response = useSignal<Result | undefined>(undefined);
   const error = useSignal<QueryState<Result>['error']>(undefined);
@@ -36,7 +36,7 @@ export function useHistoryQuery<Result>(
           if (JSON.stringify(newResponse) !== JSON.stringify(response.peek())) response.value = newResponse;
           receivedMs.value = clusterNowMs();
           error.value = undefined;
-          waitMs = pauseMs(newResponse);
+          waitMs = pollDelayMs(newResponse);
         }
       } catch (failure) {
         if (stop.signal.aborted) return;

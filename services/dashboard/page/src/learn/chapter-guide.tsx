@@ -21,18 +21,18 @@ export default function ChapterGuide() {
   }, [name, isLastPage]);
   if (chapter === undefined || section === undefined) return <Notice title="The course has no such page" />;
   const chapterIndex = chapters.indexOf(chapter);
-  const [previous, nextChapter] = chapterIndex < 0 ? [] : [chapters[chapterIndex - 1], chapters[chapterIndex + 1]];
+  const [previousChapter, nextChapter] = chapterIndex < 0 ? [] : [chapters[chapterIndex - 1], chapters[chapterIndex + 1]];
   const show =
     (chapterName: string | undefined, pageNumber = 1) =>
     () =>
       chapterName === undefined ? navigate('#/course') : turnTo(link('/course', chapterName, String(pageNumber)));
   const footer = (
     <Pager
-      onBack={page > 1 ? show(name, page - 1) : show(previous?.name, previous?.sections.length)}
+      onBack={page > 1 ? show(name, page - 1) : show(previousChapter?.name, previousChapter?.sections.length)}
       onNext={isLastPage ? show(nextChapter?.name) : show(name, page + 1)}
       nextLabel={!isLastPage ? 'Next' : nextChapter === undefined ? 'All chapters' : 'Next chapter'}
     >
-      <PageIndicator page={page} pages={chapter.sections.length} />
+      <PageIndicator page={page} pageCount={chapter.sections.length} />
     </Pager>
   );
   return (

@@ -22,7 +22,7 @@ import {
   actionError,
   followExercises,
   activeExercise,
-  perform,
+  runExerciseAction,
   whyUnavailable,
 } from './exercises.js';
 import { MaterialLoader } from './material.js';
@@ -95,7 +95,7 @@ function ActionButton(props: {
   const runAction = () => {
     // Resume first, because a paused cluster would not respond.
     void tab.value?.resume();
-    void perform(props.action, name);
+    void runExerciseAction(props.action, name);
   };
   return (
     <button

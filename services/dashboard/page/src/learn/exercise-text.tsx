@@ -8,9 +8,9 @@ export function WithCode(props: {
   readonly text: string;
   readonly run?: ((command: string) => void) | undefined;
   /** Renders the text outside the backticks. */
-  readonly prose?: (words: string) => ComponentChildren;
+  readonly renderText?: (words: string) => ComponentChildren;
 }) {
-  const { text, run, prose = (words) => words } = props;
+  const { text, run, renderText = (words) => words } = props;
   const renderCode = (code: string) =>
     run !== undefined && /^kube(ctl|lab)\s/.test(code) ? (
       <button type="button" class="command-inline" title="Run" onClick={() => run(code)}>
@@ -24,7 +24,7 @@ export function WithCode(props: {
       {text
         .replaceAll('\n', ' ')
         .split(/`([^`]+)`/)
-        .map((part, index) => (index % 2 === 0 ? prose(part) : renderCode(part)))}
+        .map((part, index) => (index % 2 === 0 ? renderText(part) : renderCode(part)))}
     </>
   );
 }

@@ -79,7 +79,7 @@ const actions = {
 export type ExerciseAction = keyof typeof actions;
 
 /** Runs an action on the named exercise. The result is published in `activeExercise` or `actionError`. */
-export async function perform(action: ExerciseAction, name: string): Promise<void> {
+export async function runExerciseAction(action: ExerciseAction, name: string): Promise<void> {
   activityLabel.value = actions[action].text;
   actionError.value = undefined;
   try {

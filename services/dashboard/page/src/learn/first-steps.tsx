@@ -27,7 +27,7 @@ export default function FirstSteps() {
       onNext={isLastPage ? () => navigate('#/course') : turnPageBy(1)}
       nextLabel={isLastPage ? 'The course' : 'Next'}
     >
-      <PageIndicator page={page + 1} pages={sections.length} />
+      <PageIndicator page={page + 1} pageCount={sections.length} />
     </Pager>
   );
   return (

@@ -6,7 +6,7 @@ import { tab } from '../tab/tab.js';
 import { Notice } from '../ui/notice.js';
 import { Command } from './command.js';
 import { WithCode } from './exercise-text.js';
-import { labSlideIndex, labRun, proceed, runningLab, startLab, stopLab } from './lab-run.js';
+import { labSlideIndex, labRun, submitLabPrediction, runningLab, startLab, stopLab } from './lab-run.js';
 import { LabSteps } from './lab-steps.js';
 import { MaterialLoader } from './material.js';
 import { type LabRun, type LabSlide, slidesOf } from './model/lab-slides.js';
@@ -77,7 +77,7 @@ function RunningLab({ run }: { readonly run: LabRun }) {
   // The lab pauses at its latest question until the learner continues.
   const awaitsPrediction = isLastSlide && slide.kind === 'question' && run.result === undefined;
   const submitPrediction = () => {
-    void proceed(prediction.trim());
+    void submitLabPrediction(prediction.trim());
     setExpected('');
   };
   const turn = (offset: number) => (slides[page + offset] === undefined ? undefined : () => (labSlideIndex.value += offset));
@@ -108,7 +108,7 @@ function RunningLab({ run }: { readonly run: LabRun }) {
       {run.result === undefined && page === Math.min(1, run.lessons.length) ? (
         <WatchCommands lab={run.lab} />
       ) : null}
-      {isLastSlide && run.result !== undefined ? <Result run={run} /> : null}
+      {isLastSlide && run.result !== undefined ? <LabResult run={run} /> : null}
     </Slide>
   );
 }
@@ -170,7 +170,7 @@ function SlideBody({ slide, run }: { readonly slide: LabSlide; readonly run: Lab
   );
 }
 
-function Result({ run: { result, error } }: { readonly run: LabRun }) {
+function LabResult({ run: { result, error } }: { readonly run: LabRun }) {
   return (
     <Callout class={`lab-result callout-${result === 'passed' ? 'good' : 'bad'}`}>
       <strong>The lab has {result}.</strong>
@@ -181,5 +181,5 @@ function Result({ run: { result, error } }: { readonly run: LabRun }) {
 
 /** A text from lab.yaml. Backticks mark code, and component names highlight their boxes in the diagram. */
 function LabText({ text }: { readonly text: string }) {
-  return <WithCode text={text} prose={(words) => <TextWithPartNames text={words} />} />;
+  return <WithCode text={text} renderText={(words) => <TextWithPartNames text={words} />} />;
 }

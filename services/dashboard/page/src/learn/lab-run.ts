@@ -24,7 +24,7 @@ export const labSlideIndex = signal(0);
 
 const storedPage = storedList(sessionStorage, 'kubelab-lab-page');
 /** After a reload: the slide to restore once enough of the lab's events have been replayed. Otherwise 0. */
-let resumedPage = 0;
+let pageToRestore = 0;
 labSlideIndex.subscribe((page) => {
   if (labRun.value !== undefined) storedPage.value = [String(page)];
 });
@@ -65,7 +65,7 @@ export function startLab(lab: LabSummary, { stepwise }: { readonly stepwise: boo
         if ('loan' in event && event.loan !== undefined)
           grantTemporarily(grantor, event.loan).catch((error: unknown) => isStopped || abortLab(error));
         if ('lesson' in event && labRun.value?.lessons.length === 1) labSlideIndex.value = 1;
-        if (resumedPage > 0) restorePage();
+        if (pageToRestore > 0) restorePage();
         if (labRun.value?.result === 'passed') markCompleted('lab', lab.name);
       },
       closed: (error) => {
@@ -85,19 +85,19 @@ export function stopLab(): void {
   endStream();
   labRun.value = undefined;
   labSlideIndex.value = 0;
-  resumedPage = 0;
+  pageToRestore = 0;
 }
 
 /** Records the learner's prediction for the current question and resumes the lab. */
-export async function proceed(prediction: string): Promise<void> {
+export async function submitLabPrediction(prediction: string): Promise<void> {
   updateRun((run) => ({
     ...run,
-    lessons: run.lessons.map((reached) =>
-      reached === run.lessons.at(-1) ? { prediction, ...reached } : reached,
+    lessons: run.lessons.map((reachedLesson) =>
+      reachedLesson === run.lessons.at(-1) ? { prediction, ...reachedLesson } : reachedLesson,
     ),
   }));
   labSlideIndex.value += 1;
-  resumedPage = 0;
+  pageToRestore = 0;
   try {
     await callComponent('chaos-0', 'scenario.proceed');
   } catch (error) {
@@ -115,12 +115,12 @@ export async function rejoinLab(name: string, options: { readonly stepwise: bool
   if (lab === undefined) return;
   const page = Number(storedPage.value[0]);
   startLab(lab, options);
-  resumedPage = page;
+  pageToRestore = page;
 }
 
 function restorePage(): void {
-  if (labRun.value !== undefined) labSlideIndex.value = Math.min(resumedPage, slidesOf(labRun.value).length - 1);
-  if (labSlideIndex.value === resumedPage) resumedPage = 0;
+  if (labRun.value !== undefined) labSlideIndex.value = Math.min(pageToRestore, slidesOf(labRun.value).length - 1);
+  if (labSlideIndex.value === pageToRestore) pageToRestore = 0;
 }
 
 // After the cluster is rewound, reset the lab only if it was not running at the target time. Otherwise keep

@@ -15,7 +15,7 @@ export function MaterialLoader<Result>(props: {
   readonly children: (response: Result) => ComponentChildren;
 }) {
   const [response, setResponse] = useState<Result | undefined>(undefined);
-  const [problem, setProblem] = useState('');
+  const [errorMessage, setProblem] = useState('');
   useEffect(() => {
     let isUnmounted = false;
     const load = async () => {
@@ -33,10 +33,10 @@ export function MaterialLoader<Result>(props: {
     };
   }, []);
   if (response !== undefined) return <>{props.children(response)}</>;
-  if (problem === '') return <div class="loading" aria-busy="true" />;
+  if (errorMessage === '') return <div class="loading" aria-busy="true" />;
   return (
     <Notice tone="warn" title="Could not load labs and exercises from chaos-0">
-      {problem}
+      {errorMessage}
     </Notice>
   );
 }

@@ -29,11 +29,11 @@ export function Slide(props: {
 }
 
 /** Shows the page number, and how many of the page's commands are not done yet. */
-export function PageIndicator({ page, pages }: { readonly page: number; readonly pages: number }) {
+export function PageIndicator({ page, pageCount }: { readonly page: number; readonly pageCount: number }) {
   const { length: pendingCount } = pendingSteps.value;
   return (
     <>
-      {page} / {pages}
+      {page} / {pageCount}
       {pendingCount === 0 ? null : <strong class="slide-open"> · {pendingCount} to run</strong>}
     </>
   );

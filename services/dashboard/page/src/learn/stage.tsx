@@ -1,7 +1,7 @@
 import type { Illustration } from '@kubelab/chaos';
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { pointedPart, scene } from '../live/topology/scene.js';
+import { hoveredPart, scene } from '../live/topology/scene.js';
 import { navigate } from '../router.js';
 import { withPartNames } from './model/part-names.js';
 import { guidePath, isGuideRoute } from './open-guide.js';
@@ -10,31 +10,31 @@ import { guidePath, isGuideRoute } from './open-guide.js';
  * Applies a guide page's illustration: which parts the topology diagram shows and highlights, and which view
  * opens. Outside the guide's route, the diagram is not filtered.
  */
-export function useStage({ show, highlight, view }: Illustration, page: string): void {
+export function useStage({ show, highlight, view }: Illustration, pageKey: string): void {
   const controlsDiagram = isGuideRoute.value;
   useLayoutEffect(() => {
     if (controlsDiagram) scene.value = { show, highlight };
     return () => {
       scene.value = {};
-      pointedPart.value = '';
+      hoveredPart.value = '';
     };
-  }, [page, controlsDiagram]);
+  }, [pageKey, controlsDiagram]);
   const isPastFirstRender = useRef(false);
   useLayoutEffect(() => {
     // After a reload, the view that the reader has chosen stays open.
     const targetPath = view ?? (controlsDiagram ? undefined : guidePath.peek());
     if (targetPath !== undefined && (controlsDiagram || isPastFirstRender.current)) navigate(`#${targetPath}`, { replace: true });
     isPastFirstRender.current = true;
-  }, [page]);
+  }, [pageKey]);
 }
 
 /** Returns the handlers with which an element highlights a part of the diagram. */
 export function highlightHandlers(part: string | undefined) {
-  const point = () => (pointedPart.value = part ?? '');
-  const clearHighlight = () => (pointedPart.value = '');
+  const setHighlight = () => (hoveredPart.value = part ?? '');
+  const clearHighlight = () => (hoveredPart.value = '');
   // A name that was tapped or clicked keeps its diagram box highlighted until the name loses focus.
   const onMouseLeave = ({ target }: Event) => target === document.activeElement || clearHighlight();
-  return { onMouseEnter: point, onFocus: point, onMouseLeave, onBlur: clearHighlight };
+  return { onMouseEnter: setHighlight, onFocus: setHighlight, onMouseLeave, onBlur: clearHighlight };
 }
 
 /** Wraps a name so that hovering over it or focusing it highlights `part` in the diagram. */

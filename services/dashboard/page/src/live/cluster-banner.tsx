@@ -4,7 +4,7 @@ import { nowMs } from '../objects/clock.js';
 import { tab } from '../tab/tab.js';
 import { Banner } from '../ui/banner.js';
 import { socketState, statesAtMs } from './live.js';
-import { memberStates, raftChanges, raftHistory, raftNowMs } from './raft/history.js';
+import { memberStates, raftChangeCount, raftHistory, raftNowMs } from './raft/history.js';
 
 /** Component states older than this count as stale. The server normally sends them every second. */
 const staleAfterMs = 10_000;
@@ -23,7 +23,7 @@ export function ClusterBanner() {
       </Banner>
     );
   // Reading the signal redraws the banner whenever an etcd member reports its state.
-  void raftChanges.value;
+  void raftChangeCount.value;
   const members = memberStates.value;
   const { state, voters, quorumSize, missingVoters } = quorumAt(raftHistory, raftNowMs(), members);
   const outageDescriptions = members

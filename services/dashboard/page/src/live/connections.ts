@@ -12,42 +12,42 @@ import { onRewind } from '../tab/tab.js';
  * report older, buffered connections.
  */
 const liveWindowMs = 4_000;
-const publishMs = 300;
+const publishIntervalMs = 300;
 
-/** The latest connections to Services, oldest first. The signal updates at most once per `publishMs`. */
+/** The latest connections to Services, oldest first. The signal updates at most once per `publishIntervalMs`. */
 export const connections = signal<readonly Connection[]>([]);
 export const connectionFailures = computed(() => unresolvedFailures(connections.value));
 /** The connections that have just been reported. */
 export const newConnections = signal<readonly Connection[]>([]);
 
-let recent = new RecentConnections();
-let rates = new Rates();
+let recentConnections = new RecentConnections();
+let serviceRates = new Rates();
 let isPublishScheduled = false;
 onRewind(() => {
-  [recent, rates] = [new RecentConnections(), new Rates()];
+  [recentConnections, serviceRates] = [new RecentConnections(), new Rates()];
   connections.value = [];
   newConnections.value = [];
 });
 
-export function addConnections(reported: readonly Connection[]): void {
+export function addConnections(reportedConnections: readonly Connection[]): void {
   const nowMs = clusterNowMs();
-  for (const connection of reported) recent.add(connection);
-  const liveConnections = reported.filter(
+  for (const connection of reportedConnections) recentConnections.add(connection);
+  const liveConnections = reportedConnections.filter(
     (connection) => nowMs - lastSeenMs(connection) < liveWindowMs * Math.max(1, clockSpeed.peek()),
   );
   // Count each new connection, plus those that the proxy did not report individually.
   for (const connection of liveConnections)
-    if (!connection.isUpdate) rates.add('', connection.service, 1 + lastHop(connection).skipped, 0, nowMs);
+    if (!connection.isUpdate) serviceRates.add('', connection.service, 1 + lastHop(connection).skipped, 0, nowMs);
   newConnections.value = liveConnections;
   if (isPublishScheduled) return;
   isPublishScheduled = true;
   setTimeout(() => {
     isPublishScheduled = false;
-    connections.value = recent.all();
-  }, publishMs);
+    connections.value = recentConnections.all();
+  }, publishIntervalMs);
 }
 
 /** Returns the new connections per second of each Service. */
 export function connectionRates(): Map<string, number> {
-  return new Map(rates.list(clusterNowMs()).map(({ b: service, perSecond }) => [service, perSecond]));
+  return new Map(serviceRates.list(clusterNowMs()).map(({ b: service, perSecond }) => [service, perSecond]));
 }

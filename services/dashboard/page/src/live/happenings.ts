@@ -19,7 +19,7 @@ export function updateActivity(applyChange: (activityLog: ActivityLog) => void):
 }
 
 components.subscribe((states) => updateActivity((activityLog) => activityLog.recordComponents(states, clusterNowMs())));
-onRaft(({ members, atMs }) => updateActivity((activityLog) => activityLog.raft(members, atMs)));
+onRaft(({ members, atMs }) => updateActivity((activityLog) => activityLog.recordRaft(members, atMs)));
 
 onRewind(() => {
   activityLog = new ActivityLog();

@@ -60,7 +60,7 @@ type MessagesListener = (records: readonly ListedMessage[]) => void;
 
 const flowListeners = new Set<FlowListener>();
 const raftListeners = new Set<RaftListener>();
-let reader = new FlowReader();
+let flowReader = new FlowReader();
 let wantsContents = false;
 let socket: Socket | undefined;
 let watched: { readonly edge: readonly [string, string]; readonly listener: MessagesListener } | undefined;
@@ -111,7 +111,7 @@ export function startLive(): void {
   if (socket !== undefined) return;
   const newSocket = transport.openSocket('/dashboard/live');
   socket = newSocket;
-  reader = new FlowReader();
+  flowReader = new FlowReader();
   newSocket.addEventListener('open', () => {
     socketState.value = 'open';
     if (watched !== undefined || wantsContents) sendSubscription();
@@ -134,7 +134,7 @@ function handleFrame(frame: Frame): void {
   }
   if (frame.connections !== undefined) addConnections(frame.connections);
   if (frame.traffic !== undefined) {
-    const flows = reader.read(frame.traffic);
+    const flows = flowReader.read(frame.traffic);
     if (flows.length > 0) for (const listener of flowListeners) listener(flows);
   }
   if (frame.raft !== undefined) for (const listener of raftListeners) listener(frame.raft);

@@ -6,7 +6,7 @@ import { components } from '../live/live.js';
 import { NamespaceField } from '../objects/parts.js';
 import { session } from '../session.js';
 import { DraftInput } from '../ui/draft-input.js';
-import { toSearchPattern, kindOfSources, type LogViewState, plainTextOf } from './model/address.js';
+import { toSearchPattern, kindOfSources, type LogViewState, fromSearchPattern } from './model/address.js';
 import { formatLogTime } from './times.js';
 
 interface Props {
@@ -15,7 +15,7 @@ interface Props {
 }
 
 const minuteMs = 60_000;
-const periods = { '5 min': 5, '1 h': 60, '8 h': 480, '24 h': 1_440 };
+const minutesByPeriod = { '5 min': 5, '1 h': 60, '8 h': 480, '24 h': 1_440 };
 const sources = [
   ['All', undefined],
   ['Pods', 'pods'],
@@ -30,8 +30,8 @@ const podFields = [
 /** Searches for a text ignoring case, or for a regular expression. */
 export function Search({ viewState: { grep }, onChange }: Props) {
   const [wantsPattern, setWantsPattern] = useState(false);
-  const plain = wantsPattern ? undefined : plainTextOf(grep);
-  const text = plain ?? grep ?? '';
+  const plainText = wantsPattern ? undefined : fromSearchPattern(grep);
+  const text = plainText ?? grep ?? '';
   return (
     <search class="l-search">
       {/* biome-ignore lint/a11y/noLabelWithoutControl: DraftInput is the control */}
@@ -39,14 +39,14 @@ export function Search({ viewState: { grep }, onChange }: Props) {
         <span class="visually-hidden">Search</span>
         <DraftInput
           value={text}
-          placeholder={plain === undefined ? '(?i)error|timeout' : 'Search, then press Enter'}
-          onChange={(typed) => onChange({ grep: plain === undefined ? typed : toSearchPattern(typed) })}
+          placeholder={plainText === undefined ? '(?i)error|timeout' : 'Search, then press Enter'}
+          onChange={(typed) => onChange({ grep: plainText === undefined ? typed : toSearchPattern(typed) })}
         />
       </label>
       <label class="o-inline o-check">
         <input
           type="checkbox"
-          checked={plain === undefined}
+          checked={plainText === undefined}
           onChange={({ currentTarget: { checked } }) => {
             setWantsPattern(checked);
             onChange({ grep: checked ? text : toSearchPattern(text) });
@@ -58,10 +58,10 @@ export function Search({ viewState: { grep }, onChange }: Props) {
   );
 }
 
-export function Periods({ onChange }: Pick<Props, 'onChange'>) {
+export function PeriodButtons({ onChange }: Pick<Props, 'onChange'>) {
   return (
     <fieldset class="segments" aria-label="Show the last">
-      {Object.entries(periods).map(([label, minutes]) => (
+      {Object.entries(minutesByPeriod).map(([label, minutes]) => (
         <button
           type="button"
           key={label}

@@ -7,7 +7,7 @@ import { podLink } from '../objects/places.js';
 import { link } from '../router.js';
 import { session } from '../session.js';
 import { useSize } from '../ui/use-size.js';
-import { applyViewChanges, type LogViewState, logsLink, plainTextOf } from './model/address.js';
+import { applyViewChanges, type LogViewState, logsLink, fromSearchPattern } from './model/address.js';
 import { formatLogLine, type LogRows } from './model/rows.js';
 
 /** The height of `.o-log-line`. */
@@ -121,7 +121,7 @@ function Row(props: {
       )}
       <span class="l-text">
         {level === 'warn' || level === 'error' ? `${level}: ` : ''}
-        {splitAtMatches(preview, plainTextOf(viewState.grep) ?? '').map((piece, index) =>
+        {splitAtMatches(preview, fromSearchPattern(viewState.grep) ?? '').map((piece, index) =>
           index % 2 === 1 ? <mark key={index}>{piece}</mark> : piece,
         )}
         {preview.length < text.length ? ' …' : ''}

@@ -7,7 +7,7 @@ import { navigate, route } from '../router.js';
 import { session } from '../session.js';
 import { CollapsibleFilters } from '../ui/collapsible-filters.js';
 import { Notice } from '../ui/notice.js';
-import { Periods, Search, Sources } from './filters.js';
+import { PeriodButtons, Search, Sources } from './filters.js';
 import { Histogram } from './histogram.js';
 import { LogLineList } from './lines.js';
 import { applyViewChanges, kindOfSources, type LogViewState, logsLink, parseLogViewState } from './model/address.js';
@@ -33,7 +33,7 @@ export default function LogsView() {
         <CollapsibleFilters values={Object.values(viewState)}>
           <Search viewState={viewState} onChange={updateViewState} />
           <span class="spacer" />
-          <Periods onChange={updateViewState} />
+          <PeriodButtons onChange={updateViewState} />
           <label class="o-inline o-check">
             <input
               type="checkbox"

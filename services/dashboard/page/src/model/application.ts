@@ -55,7 +55,7 @@ export interface Application {
 /** Up to this number, the pods without a Service share one row. */
 const ungroupedPodsMax = 6;
 /** Limits of the diagram. Within a row, pods that are not ready have priority. */
-const drawLimits = { rows: 200, pods: 2_000, podsOfRow: 1_000 };
+const drawLimits = { rows: 200, pods: 2_000, podsPerRow: 1_000 };
 
 export function serviceCard({ metadata: { namespace = '', name }, spec }: Service): ServiceCard {
   return { key: `${namespace}/${name}`, namespace, selector: Object.entries(spec?.selector ?? {}) };
@@ -72,11 +72,11 @@ export function sliceCard({ metadata: { namespace, name, labels }, endpoints }: 
 }
 
 export function toIngressCard({ metadata: { namespace, name }, spec, status }: Ingress): IngressCard {
-  const rule = (match: string, { service }: IngressBackend) => `${match} → ${service?.name ?? 'no Service'}`;
+  const formatRule = (match: string, { service }: IngressBackend) => `${match} → ${service?.name ?? 'no Service'}`;
   const rules = (spec?.rules ?? []).flatMap(({ host = '', http }) =>
-    (http?.paths ?? []).map(({ path = '/', backend }) => rule(host + path, backend)),
+    (http?.paths ?? []).map(({ path = '/', backend }) => formatRule(host + path, backend)),
   );
-  if (spec?.defaultBackend !== undefined) rules.push(rule('any request', spec.defaultBackend));
+  if (spec?.defaultBackend !== undefined) rules.push(formatRule('any request', spec.defaultBackend));
   return { key: `${namespace}/${name}`, rules, isServed: Boolean(status?.loadBalancer?.ingress?.length) };
 }
 
@@ -187,19 +187,19 @@ export function filterAndLimitRows(allRows: readonly Row[], filter: string): { r
   const matchesFilter = ({ key }: { readonly key: string }) => shortKey(key).includes(filter.trim().toLowerCase());
   const readinessRank = ({ tone }: PodCell) => Number(tone === 'ready');
   const rows: Row[] = [];
-  let [room, isTruncated] = [drawLimits.pods, false];
+  let [podBudget, isTruncated] = [drawLimits.pods, false];
   for (const { headers, pods: rowPods } of allRows) {
     const pods = headers.some(matchesFilter) ? rowPods : rowPods.filter(matchesFilter);
     if (pods.length === 0 && !headers.some(matchesFilter)) continue;
-    if (rows.length === drawLimits.rows || room === 0) return { rows, isTruncated: true };
-    const podCount = Math.min(pods.length, room, drawLimits.podsOfRow);
+    if (rows.length === drawLimits.rows || podBudget === 0) return { rows, isTruncated: true };
+    const podCount = Math.min(pods.length, podBudget, drawLimits.podsPerRow);
     const fitsEntirely = podCount === pods.length;
     rows.push({
       headers,
       pods: fitsEntirely ? pods : pods.toSorted((a, b) => readinessRank(a) - readinessRank(b)).slice(0, podCount),
     });
     isTruncated ||= !fitsEntirely;
-    room -= podCount;
+    podBudget -= podCount;
   }
   return { rows, isTruncated };
 }

@@ -11,7 +11,7 @@ export interface Box extends Size {
 }
 
 /** The position of a component's card. */
-export interface Placed extends Box {
+export interface PlacedCard extends Box {
   readonly name: string;
   readonly zone: 'store' | 'api' | 'side' | 'machine';
   /** The x coordinate of the vertical line (rail) along which links run to the card. */

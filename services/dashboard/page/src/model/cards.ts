@@ -70,9 +70,9 @@ function cardStatusOf(
   // A component has a role once it has started.
   if (report.role === '' && !report.ready) return { variant: 'starting', statusText: 'starting' };
   const description = parseInstanceName(name)?.description;
-  if (description?.page.zone === 'store') return memberCardStatus(report, members);
+  if (description?.appearance.zone === 'store') return memberCardStatus(report, members);
   if (!report.ready) return { variant: 'unready', statusText: 'not ready' };
-  const task = description?.page.task ?? report.role;
+  const task = description?.appearance.task ?? report.role;
   if (description?.usesLeaderElection !== true) return { variant: 'running', statusText: task };
   const isLeader = report.role === 'active';
   if (report.program !== undefined)

@@ -2,7 +2,7 @@ import type { PodCell } from '../objects/model/pods.js';
 import type { Row, RowHeader } from './application.js';
 import type { Box } from './boxes.js';
 import type { Layout } from './layout.js';
-import { type Band, headerWidth, type Machine, podBox, type RowShape } from './machine-layout.js';
+import { type Band, headerWidth, type Machine, podBox, type RowSize } from './machine-layout.js';
 
 export interface PlacedPod extends Box {
   readonly pod: PodCell;
@@ -33,7 +33,7 @@ export interface Chart {
 type MachineOf = (pod: PodCell) => string;
 
 /** Reduces a row to the counts on which the layout depends. */
-export function shapeOf({ headers, pods }: Row, machineOf: MachineOf, hasContainers: boolean): RowShape {
+export function shapeOf({ headers, pods }: Row, machineOf: MachineOf, hasContainers: boolean): RowSize {
   const podsPerMachine: Record<string, number> = Object.create(null);
   for (const name of pods.map(machineOf)) podsPerMachine[name] = (podsPerMachine[name] ?? 0) + 1;
   const containersMax = hasContainers ? Math.max(0, ...pods.map((pod) => pod.containers.length)) : 0;

@@ -10,8 +10,8 @@ import {
 import { arrowheadOf } from './arrowhead.js';
 import { type Box, bottomOf, gap } from './boxes.js';
 import type { Chart, PlacedHeader, PlacedPod } from './chart.js';
-import { headerWidth, laneHeight, type Machine, railWidth, roomAbove } from './machine-layout.js';
-import { type Point, type Route, rounded } from './routes.js';
+import { headerWidth, laneHeight, type Machine, railWidth, spaceAbove } from './machine-layout.js';
+import { type Point, type Route, roundCorners } from './routes.js';
 
 /**
  * Computes the line that the topology diagram draws for a connection. The line enters a kube-proxy from the
@@ -45,7 +45,7 @@ export function connectionRoutes(connection: Connection, chart: Chart): Connecti
   const head = findHeaderStop(chart, 'service', service);
   const { visitors, places } = chart.layout;
   const stops = [
-    podStop(chart, hops[0].clientPod) ?? (visitors && ({ kind: 'entrance', box: visitors } as const)),
+    findPodStop(chart, hops[0].clientPod) ?? (visitors && ({ kind: 'entrance', box: visitors } as const)),
   ];
   const routes: ConnectionRoute[] = [];
   const isBroken = hasFailed(connection) || resultOf(connection) === 'stalled';
@@ -58,7 +58,7 @@ export function connectionRoutes(connection: Connection, chart: Chart): Connecti
     const arrowheads = legs.map(arrowheadOf).join('');
     const lastStop = visibleStops.at(-1);
     if (lastStop && corners.length > 1)
-      routes.push({ route: rounded(corners), arrowheads, isFailed, failureMark: placeFailureMark(lastStop) });
+      routes.push({ route: roundCorners(corners), arrowheads, isFailed, failureMark: placeFailureMark(lastStop) });
   };
   for (const hop of hops) {
     const hopStop =
@@ -82,11 +82,11 @@ export function connectionRoutes(connection: Connection, chart: Chart): Connecti
 /** Places the failure marker next to its card, where it covers no text and no card covers it. */
 function placeFailureMark(stop: Stop): Point {
   const { x, y, width, height } = stop.box;
-  if (stop.kind === 'proxy') return { x: railOf(stop.machine), y: y + height + markRadius };
+  if (stop.kind === 'proxy') return { x: railXOf(stop.machine), y: y + height + markRadius };
   return stop.kind === 'pod' ? { x: x - 4, y: y + 2 } : { x: x + width + markRadius, y: y + height / 2 };
 }
 
-function podStop({ pods }: Chart, key = ''): Stop | undefined {
+function findPodStop({ pods }: Chart, key = ''): Stop | undefined {
   const box = pods.get(key);
   return box && { kind: 'pod', box };
 }
@@ -105,12 +105,12 @@ function findCardStop({ layout }: Chart, name: string): Stop | undefined {
 
 function findBackendStop(chart: Chart, { role, service }: Hop, { name }: Attempt): Stop | undefined {
   if (role === 'load-balancer') return findCardStop(chart, name.replace('node-', 'kube-proxy-'));
-  return podStop(chart, `${service.split('/')[0]}/${name}`);
+  return findPodStop(chart, `${service.split('/')[0]}/${name}`);
 }
 
 const middleOf = ({ x, y, width, height }: Box): Point => ({ x: x + width / 2, y: y + height / 2 });
-const railOf = (machine: Machine) => machine.x + railWidth / 2 + 1;
-const laneAbovePod = (pod: Box) => pod.y - roomAbove(pod) + laneHeight / 2;
+const railXOf = (machine: Machine) => machine.x + railWidth / 2 + 1;
+const laneAbovePod = (pod: Box) => pod.y - spaceAbove(pod) + laneHeight / 2;
 const laneAboveMachine = (machine: Machine) => machine.y - gap / 2;
 
 /**
@@ -161,7 +161,7 @@ function cornersBetween(from: Stop | undefined, to: Stop, chart: Chart): Point[]
 /** Returns the corners from a stop to the vertical line on which the connection continues. */
 function exitCorners(stop: Stop, gutterX: number): Point[] {
   const middle = middleOf(stop.box);
-  if (stop.kind === 'proxy') return [{ x: railOf(stop.machine), y: middle.y }];
+  if (stop.kind === 'proxy') return [{ x: railXOf(stop.machine), y: middle.y }];
   if (stop.kind !== 'pod') return [middle, { x: gutterX, y: middle.y }];
   const { machine } = stop.box;
   if (stop.box.x === machine.x + railWidth)
@@ -203,7 +203,7 @@ function entryCorners(stop: Stop, origin: Point, { from, gutterX }: { from: Stop
       const laneY = band.y + laneHeight / 2;
       const isDirect = isAdjacent(machine) || laneY === laneAbovePod(box);
       return [
-        ...(isDirect ? [] : turn(railOf(machine) + 6, laneY, laneAbovePod(box))),
+        ...(isDirect ? [] : turn(railXOf(machine) + 6, laneY, laneAbovePod(box))),
         ...turn(middle.x, laneAbovePod(box), box.y),
       ];
     }

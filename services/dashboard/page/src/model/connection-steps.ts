@@ -16,10 +16,10 @@ export interface ConnectionStep {
   readonly isFailed?: boolean;
 }
 
-export function stepsOf({ questions, hops }: Connection): ConnectionStep[] {
+export function stepsOf({ questions: dnsQueries, hops }: Connection): ConnectionStep[] {
   const [firstHop] = hops;
   // `afterMs` holds absolute times at first. The last line of this function makes them relative.
-  const steps: ConnectionStep[] = questions.map(({ timeMs, server, type, name, answer: responseCode }) => ({
+  const steps: ConnectionStep[] = dnsQueries.map(({ timeMs, server, type, name, answer: responseCode }) => ({
     afterMs: timeMs,
     actor: server,
     text: responseCode === 'NOERROR' ? `resolves ${name} (${type})` : `returns ${responseCode} for ${name} (${type})`,

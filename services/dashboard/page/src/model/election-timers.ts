@@ -33,7 +33,7 @@ export class ElectionTimers {
     if (previousReport?.timer === undefined || atMs - previousReport.atMs > validMs) return undefined;
     const isReset =
       nextReport?.timer !== undefined && nextReport.atMs - (nextReport.timer.timeoutMs - nextReport.timer.leftMs) <= atMs;
-    const [reportMs, { timeoutMs, leftMs }] = isReset ? [nextReport.atMs, nextReport.timer] : [previousReport.atMs, previousReport.timer];
-    return { timeoutMs, leftMs: Math.max(0, leftMs - (atMs - reportMs)) };
+    const [reportedAtMs, { timeoutMs, leftMs }] = isReset ? [nextReport.atMs, nextReport.timer] : [previousReport.atMs, previousReport.timer];
+    return { timeoutMs, leftMs: Math.max(0, leftMs - (atMs - reportedAtMs)) };
   }
 }

@@ -4,7 +4,7 @@ import type { TraceSummary } from '@kubelab/history/changes';
 import type { ActivityEntry } from './happening.js';
 
 /** How long a failure stays pinned above user changes in the activity feed. */
-const pinnedMs = 60_000;
+const pinDurationMs = 60_000;
 
 /**
  * Merges equal events into the latest one, and counts them. The input and the result are sorted latest first.
@@ -32,7 +32,7 @@ export function mergeActivity(
 ): ActivityEntry[] {
   const collapsedEntries = collapseRepeats(events);
   const failure = collapsedEntries.findLast(
-    ({ tone, atMs }) => (tone === 'bad' || tone === 'warn') && nowMs - atMs < pinnedMs,
+    ({ tone, atMs }) => (tone === 'bad' || tone === 'warn') && nowMs - atMs < pinDurationMs,
   );
   const lines = [...collapsedEntries, ...changes].sort((a, b) => b.atMs - a.atMs);
   if (failure === undefined) return lines;

@@ -15,9 +15,9 @@ const lagMsMax = 3_000;
  * an election or restarted hears from the leader sooner.
  */
 const partitionedAfterMs = 1_500;
-const replacementsMs = 10_000;
+const replacementWindowMs = 10_000;
 /** A stop at most this long before a component's removal counts as part of the removal. */
-const removalMs = 10_000;
+const removalWindowMs = 10_000;
 
 interface ComponentSnapshot {
   readonly name: string;
@@ -90,7 +90,7 @@ export class ActivityLog {
   }
 
   /** Records the members' Raft reports. A term has one leader, so a claim for an earlier term is stale. */
-  raft(members: readonly Member[], atMs: number): void {
+  recordRaft(members: readonly Member[], atMs: number): void {
     for (const { name, role, term } of members.toSorted((a, b) => a.term - b.term)) {
       if (role !== 'leader' || term <= this.#term) continue;
       this.#term = term;
@@ -148,11 +148,11 @@ export class ActivityLog {
   }
 
   /**
-   * Counts the replacement of a pod. Replacements from the same node within `replacementsMs` share one entry.
+   * Counts the replacement of a pod. Replacements from the same node within `replacementWindowMs` share one entry.
    */
-  replaced(nodes: { readonly from: string; readonly to: string }, atMs: number): void {
+  recordReplacement(nodes: { readonly from: string; readonly to: string }, atMs: number): void {
     const lastReplacement = this.#replacements.get(nodes.from);
-    const mergeTarget = lastReplacement !== undefined && atMs - lastReplacement.entry.atMs < replacementsMs ? lastReplacement : undefined;
+    const mergeTarget = lastReplacement !== undefined && atMs - lastReplacement.entry.atMs < replacementWindowMs ? lastReplacement : undefined;
     const count = (mergeTarget?.count ?? 0) + 1;
     const targets = new Set([...(mergeTarget?.targets ?? []), nodes.to]);
     const destination = targets.size === 1 ? nodes.to : `${targets.size} nodes`;
@@ -193,12 +193,12 @@ export class ActivityLog {
     const followers = respondingMembers.filter((member) => member.leader === leader && voters.includes(member.name));
     const hasMajority = 2 * followers.length > voters.length;
     for (const { name, role, leader: knownLeader } of respondingMembers) {
-      const preVotingMs = this.#preVotingSinceMs.get(name) ?? atMs;
+      const preVotingSinceMs = this.#preVotingSinceMs.get(name) ?? atMs;
       if (role === 'preCandidate' && hasMajority) {
-        this.#preVotingSinceMs.set(name, preVotingMs);
-        if (atMs - preVotingMs < partitionedAfterMs || this.#partitionedMembers.has(name)) continue;
+        this.#preVotingSinceMs.set(name, preVotingSinceMs);
+        if (atMs - preVotingSinceMs < partitionedAfterMs || this.#partitionedMembers.has(name)) continue;
         this.#partitionedMembers.add(name);
-        this.add({ atMs: preVotingMs, name, text: 'is cut off from the leader', tone: 'warn' });
+        this.add({ atMs: preVotingSinceMs, name, text: 'is cut off from the leader', tone: 'warn' });
       } else if (knownLeader !== '') {
         this.#preVotingSinceMs.delete(name);
         if (this.#partitionedMembers.delete(name)) this.add({ atMs, name, text: 'has a leader again', tone: 'good' });
@@ -214,7 +214,7 @@ export class ActivityLog {
       if (snapshots.some((snapshot) => snapshot.name === name)) continue;
       const outage = this.#outages.get(name);
       // The component's stop was part of its removal, not a failure.
-      if (outage !== undefined && atMs - outage.atMs < removalMs)
+      if (outage !== undefined && atMs - outage.atMs < removalWindowMs)
         this.#entries = this.#entries.filter((other) => other !== outage);
       for (const collection of [this.#outages, this.#members, this.#preVotingSinceMs, this.#partitionedMembers])
         collection.delete(name);

@@ -11,7 +11,7 @@ export const groupTitles: Readonly<Record<MessageGroup, string>> = {
   other: 'Other',
 };
 
-const patterns: readonly (readonly [RegExp, MessageGroup])[] = [
+const groupPatterns: readonly (readonly [RegExp, MessageGroup])[] = [
   [
     /^(AppendEntries|Heartbeat|Commit|(Pre)?Vote|Request(Pre)?Vote|TimeoutNow|InstallSnapshot|ReadIndex|raft\.|peer\.)/,
     'raft',
@@ -23,5 +23,5 @@ const patterns: readonly (readonly [RegExp, MessageGroup])[] = [
 ];
 
 export function messageGroupOf(kind: string): MessageGroup {
-  return patterns.find(([pattern]) => pattern.test(kind))?.[1] ?? 'other';
+  return groupPatterns.find(([pattern]) => pattern.test(kind))?.[1] ?? 'other';
 }

@@ -1,5 +1,5 @@
 import { type Appearance, parseInstanceName, machineOf } from '@kubelab/topology';
-import { bottomOf, cardHeight, gap, margin, type Placed, type Size, sideWidth } from './boxes.js';
+import { bottomOf, cardHeight, gap, margin, type PlacedCard, type Size, sideWidth } from './boxes.js';
 import {
   channelHeight,
   isGuest,
@@ -8,7 +8,7 @@ import {
   layOutMachines,
   machinesWidth,
   noMachine,
-  type RowShape,
+  type RowSize,
 } from './machine-layout.js';
 import { partsOfComponent, type Scene, shows } from './scene.js';
 
@@ -24,7 +24,7 @@ export interface Caption {
 }
 
 export interface Layout extends Size, Omit<MachineLayout, 'places'> {
-  readonly places: ReadonlyMap<string, Placed>;
+  readonly places: ReadonlyMap<string, PlacedCard>;
   readonly captions: readonly Caption[];
   /** The strip below the apiservers, in which each of their clients has a horizontal lane. */
   readonly bus: { readonly y: number; readonly height: number };
@@ -36,7 +36,7 @@ export interface Contents {
   readonly names: readonly string[];
   readonly show?: Scene['show'];
   /** Undefined in a recording, which has no pods. */
-  readonly rows: readonly RowShape[] | undefined;
+  readonly rows: readonly RowSize[] | undefined;
   /** Whether to draw the card for external clients, which is needed if a Service or Ingress is shown. */
   readonly hasVisitors?: boolean;
   /** Whether some nodes have no separate box and are grouped in the box `otherNodes`. */
@@ -52,10 +52,10 @@ export const otherNodes = 'other nodes';
 export const columnGap = 82;
 
 const balancerName = 'load-balancer-0';
-const pitch = cardHeight + 5;
+const cardSpacing = cardHeight + 5;
 const captionHeight = 20;
 /** The space next to a column, in the middle of which its links run. */
-export const railRoom = 44;
+export const linkChannelWidth = 44;
 const memberWidth = { min: 116, max: 140 };
 const apiWidth = 132;
 /** The width of apiservers that are arranged in two rows. */
@@ -103,7 +103,7 @@ export function fitLayout(contents: Contents, frame: Size): { layout: Layout; sc
     frame.width < compactLimits.widthMax &&
     contents.show !== undefined &&
     (contents.rows?.length ?? 0) <= firstRows.count;
-  const parts = { ...partsOf(contents), isCompact };
+  const parts = { ...groupParts(contents), isCompact };
   const firstRowsFit = fitToFrame(
     { ...parts, rows: parts.rows?.slice(0, firstRows.count) },
     frame,
@@ -111,11 +111,11 @@ export function fitLayout(contents: Contents, frame: Size): { layout: Layout; sc
     isCompact ? compactLimits.scaleMin : frame.width < phoneWidthMax ? 1 : scaleMin,
   );
   const minScale = Math.min(firstRowsFit.scale, firstRows.scaleMin);
-  const plain = fitToFrame(parts, frame, minScale);
+  const normalFit = fitToFrame(parts, frame, minScale);
   // If the rows have to be scrolled anyway, shrinking gains nothing.
-  if (!plain.fits) return fitToFrame(parts, frame, Math.min(firstRowsFit.scale, 1));
+  if (!normalFit.fits) return fitToFrame(parts, frame, Math.min(firstRowsFit.scale, 1));
   const largePodsFit = fitToFrame({ ...parts, hasLargePods: true }, frame, minScale);
-  return largePodsFit.fits && largePodsFit.scale >= Math.min(1, largeScaleRatioMin * plain.scale) ? largePodsFit : plain;
+  return largePodsFit.fits && largePodsFit.scale >= Math.min(1, largeScaleRatioMin * normalFit.scale) ? largePodsFit : normalFit;
 }
 
 /**
@@ -125,9 +125,9 @@ export function fitLayout(contents: Contents, frame: Size): { layout: Layout; sc
 function fitToFrame(parts: Parts, frame: Size, minScale: number) {
   const shrunk = (startScale: number) => {
     for (let scale = startScale; ; scale = Math.max(minScale, scale - scaleStep)) {
-      const room = { width: frame.width / scale, height: frame.height / scale };
-      const layout = computeLayout(parts, room);
-      const fits = layout.height <= room.height + 0.5;
+      const availableSpace = { width: frame.width / scale, height: frame.height / scale };
+      const layout = computeLayout(parts, availableSpace);
+      const fits = layout.height <= availableSpace.height + 0.5;
       if (fits || scale <= minScale) return { layout, scale, fits };
     }
   };
@@ -148,11 +148,11 @@ function fitToFrame(parts: Parts, frame: Size, minScale: number) {
   return prefersWide ? shrunk(wideScale) : bestFit;
 }
 
-/** Machines fill the available space. The layout is taller than `room` if the contents do not fit. */
-function computeLayout(parts: Parts, room: Size): Layout {
-  const { width } = room;
+/** Machines fill the available space. The layout is taller than `availableSpace` if the contents do not fit. */
+function computeLayout(parts: Parts, availableSpace: Size): Layout {
+  const { width } = availableSpace;
   const isWide = parts.sideCards === 0 || width >= wideWidthMin(parts);
-  const centreWidth = width - 2 * (isWide && parts.sideCards > 0 ? margin + sideWidth + railRoom : margin);
+  const centreWidth = width - 2 * (isWide && parts.sideCards > 0 ? margin + sideWidth + linkChannelWidth : margin);
   const store = placeEtcdMembers(parts.namesInZone('store'), width / 2, centreWidth);
   const storeBottom = store.length === 0 ? -margin : bottomOf(store);
   const sideLayout = placeSideColumns(parts, width, margin - 4, isWide);
@@ -166,7 +166,7 @@ function computeLayout(parts: Parts, room: Size): Layout {
   const top = parts.hasControlPlane
     ? Math.max(bus.y + bus.height, bottomOf(sides.places))
     : margin - channelHeight;
-  const machinesLayout = layOutMachines(parts, top, room);
+  const machinesLayout = layOutMachines(parts, top, availableSpace);
   const places = [...store, ...apiserverCards, ...sides.places, ...machinesLayout.places];
   const storeCaption = { text: 'etcd', x: store[0]?.x ?? 0, y: margin - 4 };
   return {
@@ -184,7 +184,7 @@ export function showsNodes(show: Scene['show']): boolean {
   return show?.some((part) => /^(node|kubelet|kube-proxy)/.test(part)) ?? true;
 }
 
-function partsOf({
+function groupParts({
   names,
   show,
   rows,
@@ -217,7 +217,7 @@ function partsOf({
     (name) => !lowerNames.has(name) && (name !== balancerName || shows(show, ['apiserver'])),
   );
   const zones = upperNames.map((name) =>
-    name === clientName ? 'clients' : (parseInstanceName(name)?.description.page.zone ?? 'others'),
+    name === clientName ? 'clients' : (parseInstanceName(name)?.description.appearance.zone ?? 'others'),
   );
   return {
     cardsByMachine,
@@ -240,10 +240,10 @@ export function runsInContainers(names: readonly string[]): boolean {
 function machineNameOf(name: string, names: readonly string[]): string | undefined {
   const instance = parseInstanceName(name);
   if (instance === undefined) return undefined;
-  const { perNode, page } = instance.description;
+  const { perNode, appearance } = instance.description;
   const machineNumber = perNode || runsInContainers(names) ? machineOf(instance) : undefined;
   if (machineNumber !== undefined) return `node-${machineNumber}`;
-  return page.zone === 'machine' ? otherNodes : undefined;
+  return appearance.zone === 'machine' ? otherNodes : undefined;
 }
 
 /**
@@ -261,7 +261,7 @@ function centreWidthMin({ namesInZone }: Parts): number {
 }
 
 function wideWidthMin(parts: Parts): number {
-  return parts.sideCards === 0 ? 0 : centreWidthMin(parts) + 2 * (margin + sideWidth + railRoom);
+  return parts.sideCards === 0 ? 0 : centreWidthMin(parts) + 2 * (margin + sideWidth + linkChannelWidth);
 }
 
 function widthMin(parts: Parts, machines: number): number {
@@ -269,11 +269,11 @@ function widthMin(parts: Parts, machines: number): number {
   return Math.max(machinesWidth(parts, machines), Math.max(columnsWidth, centreWidthMin(parts)) + 2 * margin);
 }
 
-function rowOf(
+function placeRow(
   names: readonly string[],
-  zone: Placed['zone'],
+  zone: PlacedCard['zone'],
   row: { readonly middle: number; readonly y: number; readonly width: number; readonly step: number },
-): Placed[] {
+): PlacedCard[] {
   const { middle, y, width, step } = row;
   return names.map((name, index) => {
     const railX = middle + (index - (names.length - 1) / 2) * step;
@@ -281,39 +281,39 @@ function rowOf(
   });
 }
 
-function placeEtcdMembers(members: readonly string[], middle: number, room: number): Placed[] {
-  const step = Math.min(220, (room + gap) / Math.max(1, stepsOf(members.length)));
+function placeEtcdMembers(members: readonly string[], middle: number, availableSpace: number): PlacedCard[] {
+  const step = Math.min(220, (availableSpace + gap) / Math.max(1, stepsOf(members.length)));
   const y = margin + captionHeight + 12;
   if (members.length <= cardsPerRowMax) {
     const width = Math.max(memberWidth.min, Math.min(memberWidth.max, step - 40));
-    return rowOf(members, 'store', { middle, y, width, step });
+    return placeRow(members, 'store', { middle, y, width, step });
   }
-  const row = rowOf(members, 'store', { middle, y: y - 14, width: memberWidth.min, step: step / 2 });
+  const row = placeRow(members, 'store', { middle, y: y - 14, width: memberWidth.min, step: step / 2 });
   return staggerInTwoRows(row, 24);
 }
 
 function placeApiservers(
   names: readonly string[],
   position: { middle: number; y: number },
-  room: number,
-): Placed[] {
-  const step = Math.min(apiWidth + 64, (room + gap) / Math.max(1, stepsOf(names.length)));
-  if (names.length <= cardsPerRowMax) return rowOf(names, 'api', { ...position, width: apiWidth, step });
-  return staggerInTwoRows(rowOf(names, 'api', { ...position, width: apiWidthMin, step: step / 2 }), 8);
+  availableSpace: number,
+): PlacedCard[] {
+  const step = Math.min(apiWidth + 64, (availableSpace + gap) / Math.max(1, stepsOf(names.length)));
+  if (names.length <= cardsPerRowMax) return placeRow(names, 'api', { ...position, width: apiWidth, step });
+  return staggerInTwoRows(placeRow(names, 'api', { ...position, width: apiWidthMin, step: step / 2 }), 8);
 }
 
-function staggerInTwoRows(row: readonly Placed[], distance: number): Placed[] {
+function staggerInTwoRows(row: readonly PlacedCard[], distance: number): PlacedCard[] {
   return row.map((place, index) => (index % 2 === 0 ? place : { ...place, y: place.y + cardHeight + distance }));
 }
 
 function placeSideColumns({ namesInZone }: Parts, width: number, top: number, isWide: boolean) {
-  const places: Placed[] = [];
+  const places: PlacedCard[] = [];
   const captions: Caption[] = [];
   const cardWidth = isWide ? sideWidth : Math.min(sideWidth + 40, (width - columnGap) / 2 - margin);
   const inset = isWide ? margin : (width - columnGap) / 2 - cardWidth;
   sideColumns.forEach((groups, column) => {
     const x = column === 0 ? inset : width - inset - cardWidth;
-    const railX = column === 0 ? x + cardWidth + railRoom / 2 : x - railRoom / 2;
+    const railX = column === 0 ? x + cardWidth + linkChannelWidth / 2 : x - linkChannelWidth / 2;
     let y = top;
     for (const [zone, text] of groups) {
       const cards = namesInZone(zone);
@@ -322,7 +322,7 @@ function placeSideColumns({ namesInZone }: Parts, width: number, top: number, is
       y += captionHeight;
       for (const name of cards) {
         places.push({ name, zone: 'side', railX, x, y, width: cardWidth, height: cardHeight });
-        y += pitch;
+        y += cardSpacing;
       }
     }
   });

@@ -1,5 +1,5 @@
 import { parseInstanceName } from '@kubelab/topology';
-import { type Box, bottomOf, cardHeight, gap, margin, type Placed, type Size, sideWidth } from './boxes.js';
+import { type Box, bottomOf, cardHeight, gap, margin, type PlacedCard, type Size, sideWidth } from './boxes.js';
 
 /**
  * Computes the lower part of the diagram, which is a table. Its columns are the machines, and its rows are
@@ -17,9 +17,9 @@ export interface Machine extends Box {
  * `containers`, `full` and `line` show a pod's name and state, `wide` shows only the name, `named` only the
  * name's suffix, and `small` no text.
  */
-export type PodLook = 'containers' | 'full' | 'line' | 'wide' | 'named' | 'small';
+export type PodVariant = 'containers' | 'full' | 'line' | 'wide' | 'named' | 'small';
 
-export interface RowShape {
+export interface RowSize {
   readonly heads: number;
   /** The number of pods in each machine. */
   readonly counts: Readonly<Record<string, number>>;
@@ -31,7 +31,7 @@ export interface Band extends Box {
   /** The index of its row. */
   readonly row: number;
   readonly machines: readonly Machine[];
-  readonly look: PodLook;
+  readonly look: PodVariant;
   readonly pod: Size;
 }
 
@@ -39,7 +39,7 @@ export interface MachineContents {
   /** The components in each machine. */
   readonly cardsByMachine: ReadonlyMap<string, readonly string[]>;
   /** Undefined in a recording, which has no pods. */
-  readonly rows: readonly RowShape[] | undefined;
+  readonly rows: readonly RowSize[] | undefined;
   /** Whether the card for external clients is drawn. */
   readonly hasExternalClients: boolean;
   /** The load balancer, which stands between the external clients and the machines. */
@@ -50,7 +50,7 @@ export interface MachineContents {
 }
 
 export interface MachineLayout {
-  readonly places: readonly Placed[];
+  readonly places: readonly PlacedCard[];
   readonly machines: readonly Machine[];
   readonly bands: readonly Band[];
   /** The card of the clients outside of the cluster. */
@@ -79,7 +79,7 @@ const emptyHeight = 44;
 /** A row that needs more lines than this draws its pods in the small style. */
 const linesMax = 4;
 const containerHeight = 40;
-const podSizes: Readonly<Record<PodLook, Size>> = {
+const podSizes: Readonly<Record<PodVariant, Size>> = {
   containers: { width: 204, height: 46 },
   full: { width: 190, height: 40 },
   line: { width: 240, height: 26 },
@@ -112,18 +112,18 @@ export function machinesWidth(contents: MachineContents, machinesMax: number): n
 }
 
 /** Lays out the machines in the space below `top`. */
-export function layOutMachines(contents: MachineContents, top: number, room: Size): MachineLayout {
+export function layOutMachines(contents: MachineContents, top: number, availableSize: Size): MachineLayout {
   const { cardsByMachine, rows, hasExternalClients, balancer } = contents;
-  const { left, width, perTier } = layOutColumns(contents, room.width);
+  const { left, width, perTier } = layOutColumns(contents, availableSize.width);
   const allMachines = [...cardsByMachine].map(([name, cards]) => ({ name, cards: placeCards(cards, width) }));
   const tiers = Math.ceil(allMachines.length / perTier);
   const areNodesHidden = cardsByMachine.has(noMachine);
-  const spare = rows === undefined || areNodesHidden ? 0 : (room.height - margin - top) / tiers - channelHeight;
+  const spare = rows === undefined || areNodesHidden ? 0 : (availableSize.height - margin - top) / tiers - channelHeight;
   const entranceBox = { x: left, y: top + channelHeight + padding, width: headerWidth, height: cardHeight };
   const visitors = hasExternalClients
     ? { ...entranceBox, y: entranceBox.y + (balancer ? cardHeight + gap : 0) }
     : undefined;
-  const places: Placed[] = balancer
+  const places: PlacedCard[] = balancer
     ? [{ name: balancer, zone: 'machine', railX: left + headerWidth / 2, ...entranceBox }]
     : [];
   const [machines, bands]: [Machine[], Band[]] = [[], []];
@@ -161,8 +161,8 @@ function layOutColumns(contents: MachineContents, roomWidth: number) {
   if (!contents.cardsByMachine.has(noMachine)) return { left, width, perTier };
   const rowWidths = (contents.rows ?? []).map((row) => {
     const pods = row.counts[noMachine] ?? 0;
-    const { pod } = podStyleOf(row, { pods, width, isLarge: contents.hasLargePods });
-    return Math.min(pods, perLine(pod, width)) * podSpacingOf(pod).width + 2 * railWidth - 6;
+    const { pod } = choosePodStyle(row, { pods, width, isLarge: contents.hasLargePods });
+    return Math.min(pods, podsPerLine(pod, width)) * podSpacingOf(pod).width + 2 * railWidth - 6;
   });
   const used = Math.min(width, Math.max(machineWidthMin, ...rowWidths));
   return { left: left + (width - used) / 2, width: used, perTier };
@@ -180,29 +180,29 @@ function layOutBands(
   return rows.flatMap((shape, row) => {
     const pods = Math.max(...names.map((name) => shape.counts[name] ?? 0));
     if (pods === 0 && (tier > 0 || shape.heads === 0)) return [];
-    const { look, pod } = podStyleOf(shape, { pods, width, isLarge: hasLargePods });
-    const lineCount = Math.ceil(pods / perLine(pod, width));
+    const { look, pod } = choosePodStyle(shape, { pods, width, isLarge: hasLargePods });
+    const lineCount = Math.ceil(pods / podsPerLine(pod, width));
     const podsHeight =
-      roomAbove(pod) + (lineCount - 1) * podSpacingOf(pod).height + pod.height + (hasLargePods ? 8 : 4);
+      spaceAbove(pod) + (lineCount - 1) * podSpacingOf(pod).height + pod.height + (hasLargePods ? 8 : 4);
     const band = { row, look, pod, y: nextY, height: Math.max(shape.heads * cardHeight, podsHeight) };
     nextY += band.height + bandGap;
     return band;
   });
 }
 
-function podStyleOf(
-  { heads, containers }: RowShape,
+function choosePodStyle(
+  { heads, containers }: RowSize,
   cell: { pods: number; width: number; isLarge: boolean },
 ) {
-  const largeVariants: PodLook[] = containers > 0 ? ['containers'] : cell.isLarge ? ['full'] : [];
-  const fits = (tried: PodLook) => cell.pods <= linesMax * perLine(podSizes[tried], cell.width);
+  const largeVariants: PodVariant[] = containers > 0 ? ['containers'] : cell.isLarge ? ['full'] : [];
+  const fits = (tried: PodVariant) => cell.pods <= linesMax * podsPerLine(podSizes[tried], cell.width);
   const share = Math.floor((cell.width - railWidth - 4) / Math.max(1, cell.pods)) - podGap;
   const stretched = stretchedStyles.find(({ widthMin }) => share >= widthMin);
   if (stretched !== undefined && !largeVariants.some(fits)) {
     const { look, widthMax } = stretched;
     return { look, pod: { ...podSizes[look], width: Math.min(share, widthMax) } };
   }
-  const styles: PodLook[] = [...largeVariants, heads === 0 ? 'wide' : 'named'];
+  const styles: PodVariant[] = [...largeVariants, heads === 0 ? 'wide' : 'named'];
   const look = styles.find(fits) ?? 'small';
   const { width, height } = podSizes[look];
   return {
@@ -212,36 +212,36 @@ function podStyleOf(
 }
 
 /** Large pods are further below their lane, so that the line that branches off to each pod is visible. */
-export function roomAbove({ height }: Pick<Size, 'height'>): number {
+export function spaceAbove({ height }: Pick<Size, 'height'>): number {
   return height >= podSizes.full.height ? 2 * laneHeight : laneHeight;
 }
 
 function podSpacingOf({ width, height }: Size): Size {
   const isSmall = width === podSizes.small.width;
-  return { width: width + (isSmall ? 3 : podGap), height: height + (isSmall ? 3 : roomAbove({ height })) };
+  return { width: width + (isSmall ? 3 : podGap), height: height + (isSmall ? 3 : spaceAbove({ height })) };
 }
 
-function perLine(pod: Size, machineWidth: number): number {
+function podsPerLine(pod: Size, machineWidth: number): number {
   return Math.max(1, Math.floor((machineWidth - railWidth - 4) / podSpacingOf(pod).width));
 }
 
 /** Returns the box of the pod at index `at` in the cell where a band crosses a machine. */
 export function podBox({ pod, y }: Band, machine: Machine, index: number): Box {
-  const [count, step] = [perLine(pod, machine.width), podSpacingOf(pod)];
+  const [count, step] = [podsPerLine(pod, machine.width), podSpacingOf(pod)];
   const x = machine.x + railWidth + (index % count) * step.width;
-  return { x, y: y + roomAbove(pod) + Math.floor(index / count) * step.height, ...pod };
+  return { x, y: y + spaceAbove(pod) + Math.floor(index / count) * step.height, ...pod };
 }
 
 /** A guest is a component, such as a cloud-controller-manager, that shares a node's machine. */
 export function isGuest(name: string): boolean {
-  return parseInstanceName(name)?.description.page.zone !== 'machine';
+  return parseInstanceName(name)?.description.appearance.zone !== 'machine';
 }
 
 /**
  * Places cards relative to their box, with kube-proxy above the rail. A guest that does not fit next to the
  * others goes below them, where links reach it through the gap between the kube-proxy and the kubelet.
  */
-function placeCards(names: readonly string[], boxWidth: number): Placed[] {
+function placeCards(names: readonly string[], boxWidth: number): PlacedCard[] {
   const innerWidth = boxWidth - 2 * padding;
   const [nodeComponents, guests] = [names.filter((name) => !isGuest(name)).sort(), names.filter(isGuest)];
   const guestsWidth = guests.length * (sideWidth + gap);
@@ -251,15 +251,15 @@ function placeCards(names: readonly string[], boxWidth: number): Placed[] {
   // The name of a kube-proxy is longer than that of a kubelet.
   const shift = nodeComponents.length === 2 ? 8 : 0;
   let x = padding;
-  return [...nodeComponents, ...guests].map((name): Placed => {
+  return [...nodeComponents, ...guests].map((name): PlacedCard => {
     const card = { name, zone: 'machine', height: cardHeight } as const;
     if (isGuest(name) && !fitsInOneRow) {
       const y = padding + cardHeight + laneHeight;
       return { ...card, x: padding + gap, y, width: innerWidth - gap, railX: boxWidth / 2 + shift };
     }
     const width = isGuest(name) ? sideWidth : componentWidth + (name === nodeComponents[0] ? shift : -shift);
-    const placed = { ...card, x, y: padding, width, railX: x + width / 2 };
+    const placedCard = { ...card, x, y: padding, width, railX: x + width / 2 };
     x += width + gap;
-    return placed;
+    return placedCard;
   });
 }

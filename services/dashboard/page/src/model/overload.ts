@@ -4,7 +4,7 @@ import type { ActivityEntry } from './happening.js';
 /** A component that is unresponsive for longer than this has an outage, whose entries are never merged. */
 const delayMsMax = 20_000;
 /** An overload episode ends when no component has been late for this long. */
-const quietMs = 30_000;
+const episodeGapMs = 30_000;
 /** The number of independent sources (see `sourceOf`) that must be delayed to suggest overload. */
 const sourcesMin = 3;
 const delaysMax = 500;
@@ -28,14 +28,14 @@ export class OverloadDetector {
    */
   merge(delay: Delay, entries: readonly ActivityEntry[]): readonly ActivityEntry[] {
     if (durationOf(delay) > delayMsMax) return entries;
-    if (delay.start.atMs - (this.#delays.at(-1)?.end.atMs ?? 0) > quietMs) {
+    if (delay.start.atMs - (this.#delays.at(-1)?.end.atMs ?? 0) > episodeGapMs) {
       this.#delays = [];
       this.#notice = undefined;
     }
     this.#delays = [...this.#delays, delay].slice(-delaysMax);
     const delayedComponents = [...new Set(this.#delays.map(({ start }) => start.name))];
     if (new Set(delayedComponents.map(sourceOf)).size < sourcesMin) return entries;
-    const replaced = new Set([this.#notice, ...this.#delays.flatMap(({ start, end }) => [start, end])]);
+    const replacedEntries = new Set([this.#notice, ...this.#delays.flatMap(({ start, end }) => [start, end])]);
     const longestDelay = durationText(Math.max(...this.#delays.map(durationOf)));
     this.#notice = {
       atMs: this.#notice?.atMs ?? delay.end.atMs,
@@ -44,7 +44,7 @@ export class OverloadDetector {
       tone: 'warn',
       target: '#/usage?of=components',
     };
-    return [this.#notice, ...entries.filter((entry) => !replaced.has(entry))];
+    return [this.#notice, ...entries.filter((entry) => !replacedEntries.has(entry))];
   }
 }
 

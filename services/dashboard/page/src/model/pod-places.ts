@@ -1,7 +1,7 @@
 import type { PodCell } from '../objects/model/pods.js';
 
 /** How long after a pod's deletion a new pod can still count as its replacement. */
-const replaceableMs = 10_000;
+const replacementWindowMs = 10_000;
 
 export interface PodMove {
   readonly from: PodCell;
@@ -13,7 +13,7 @@ export interface PodMove {
  * new pod counts as the replacement of a pod of the same controller that is being deleted, has failed, or was
  * deleted a moment ago.
  */
-export class PodMoves {
+export class PodMoveTracker {
   #previousPods: ReadonlyMap<string, PodCell> | undefined;
   /** Lost pods without a replacement, by uid, with the time at which they were last seen. */
   readonly #lostPods = new Map<string, { readonly pod: PodCell; seenMs: number }>();
@@ -58,7 +58,7 @@ export class PodMoves {
   #updateLostPods(previousPods: ReadonlyMap<string, PodCell>, currentPods: ReadonlyMap<string, PodCell>, nowMs: number): void {
     for (const [uid, entry] of this.#lostPods) {
       if (previousPods.has(uid)) entry.seenMs = nowMs;
-      else if (nowMs - entry.seenMs > replaceableMs) this.#lostPods.delete(uid);
+      else if (nowMs - entry.seenMs > replacementWindowMs) this.#lostPods.delete(uid);
     }
     for (const pod of previousPods.values()) {
       const currentPod = currentPods.get(pod.uid);

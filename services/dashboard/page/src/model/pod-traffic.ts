@@ -44,7 +44,7 @@ function findBlockingFault(flow: PodFlow, cuts: readonly PodCut[]): PodCut | und
  * Marks the targets of faults, and pods that have stalled flows and no working ones. `unresponsive` are the
  * pods that do not respond to a kube-proxy.
  */
-export function podProblemsOf(
+export function findPodProblems(
   flows: readonly PodFlow[],
   cuts: readonly PodCut[],
   unresponsive: readonly string[],
@@ -65,7 +65,7 @@ export function podProblemsOf(
   return problems;
 }
 
-export function podLinksOf(allFlows: readonly PodFlow[], cuts: readonly PodCut[], chart: Chart): PodLink[] {
+export function buildPodLinks(allFlows: readonly PodFlow[], cuts: readonly PodCut[], chart: Chart): PodLink[] {
   const boxOf = ({ kind, key }: FlowEndpoint) =>
     kind === 'pod'
       ? chart.pods.get(key)

@@ -1,6 +1,6 @@
 import type { ComponentReport } from './cards.js';
 import { pluralize } from './format.js';
-import type { RaftHistory, RaftMoment } from './raft-history.js';
+import type { RaftHistory, RaftMemberSnapshot } from './raft-history.js';
 
 /** Members that can reach each other elect a leader within this time, even after a split vote. */
 const electionMsMax = 5_000;
@@ -18,7 +18,7 @@ export interface Quorum {
 }
 
 /** Adds the members that have never reported: those that are configured, or that others list as voters. */
-export function addUnreportedMembers(snapshots: readonly RaftMoment[], configuredMembers: readonly MemberState[]): RaftMoment[] {
+export function addUnreportedMembers(snapshots: readonly RaftMemberSnapshot[], configuredMembers: readonly MemberState[]): RaftMemberSnapshot[] {
   const names = new Set([...snapshots, ...configuredMembers].map(({ name }) => name).concat(votersOf(snapshots)));
   return [...names]
     .sort()
@@ -29,7 +29,7 @@ export function addUnreportedMembers(snapshots: readonly RaftMoment[], configure
  * Returns the voters according to the member with the highest applied index, whose configuration is the most
  * recent.
  */
-function votersOf(snapshots: readonly RaftMoment[]): readonly string[] {
+function votersOf(snapshots: readonly RaftMemberSnapshot[]): readonly string[] {
   const [newestStatus] = snapshots
     .flatMap(({ status }) => status ?? [])
     .sort((a, b) => b.appliedIndex - a.appliedIndex);
@@ -66,6 +66,6 @@ export function quorumAt(history: RaftHistory, atMs: number, configuredMembers: 
 /** `quorum lost: 1 of 3 voters responding, 2 needed` */
 export function quorumText({ state, voters, quorumSize, learnerCount, missingVoters }: Quorum): string {
   const verdict = state === 'lost' || state === 'unknown' ? `quorum ${state}: ` : '';
-  const responding = `${voters - missingVoters.length} of ${pluralize(voters, 'voter')} responding`;
-  return `${verdict}${responding}, ${quorumSize} needed${learnerCount === 0 ? '' : `, ${pluralize(learnerCount, 'learner')}`}`;
+  const respondingText = `${voters - missingVoters.length} of ${pluralize(voters, 'voter')} responding`;
+  return `${verdict}${respondingText}, ${quorumSize} needed${learnerCount === 0 ? '' : `, ${pluralize(learnerCount, 'learner')}`}`;
 }

@@ -20,7 +20,7 @@ export interface RaftEvent {
 }
 
 /** A member's status at one point in time. `status` is undefined if the member was not responding. */
-export interface RaftMoment {
+export interface RaftMemberSnapshot {
   readonly name: string;
   readonly status: RaftMemberStatus | undefined;
 }
@@ -70,15 +70,15 @@ export class RaftHistory {
    * removed.
    */
   retainMembers(timeMs: number, names: readonly string[]): boolean {
-    const removed = [...this.#samplesByMember].filter(
+    const removedMembers = [...this.#samplesByMember].filter(
       ([name, samples]) => !names.includes(name) && samples.at(-1)?.isRemoved !== true,
     );
-    for (const [member, samples] of removed) {
+    for (const [member, samples] of removedMembers) {
       const atMs = Math.max(timeMs, samples.at(-1)?.atMs ?? 0);
       samples.push({ atMs, status: undefined, isRemoved: true });
       this.#addEvent({ atMs, member, text: 'was removed from the cluster', tone: 'plain' });
     }
-    return removed.length > 0;
+    return removedMembers.length > 0;
   }
 
   #addEvent(event: RaftEvent | undefined): void {
@@ -105,7 +105,7 @@ export class RaftHistory {
   }
 
   /** Returns the members that the cluster had at `atMs`, with their statuses. */
-  membersAt(atMs: number): RaftMoment[] {
+  membersAt(atMs: number): RaftMemberSnapshot[] {
     return this.memberNames.flatMap((name) => {
       const samples = this.#samplesByMember.get(name) ?? [];
       const sample = sampleAt(samples, atMs);
@@ -156,7 +156,7 @@ export class RaftHistory {
     return direction === 1 ? Math.min(...times) : Math.max(...times);
   }
 
-  roles(name: string, toMs: number): RoleSpan[] {
+  roleSpans(name: string, toMs: number): RoleSpan[] {
     const spans: RoleSpan[] = [];
     for (const { atMs, status, isRemoved } of this.#samplesByMember.get(name) ?? []) {
       const role = status?.role ?? (isRemoved ? 'removed' : 'gone');

@@ -17,13 +17,13 @@ export function lastSeenMs({ startMs, durationMs }: Connection): number {
  * backend that it tried, or any backend if it tried none.
  */
 export function unresolvedFailures(oldestFirst: readonly Connection[]): Connection[] {
-  const reached = new Set<string>();
+  const reachedKeys = new Set<string>();
   const failures = oldestFirst.toReversed().filter((connection) => {
     const { service, hops } = connection;
     const backendNames = ['', ...hops.flatMap(({ attempts }) => attempts.map(({ name }) => name))];
     const keys = backendNames.map((name) => `${hops[0].clientPod} ${service} ${name}`);
-    if (hasProblem(connection)) return !keys.every((key) => reached.has(key));
-    for (const key of keys) reached.add(key);
+    if (hasProblem(connection)) return !keys.every((key) => reachedKeys.has(key));
+    for (const key of keys) reachedKeys.add(key);
     return false;
   });
   return failures.reverse();

@@ -1,6 +1,6 @@
 import { parseInstanceName } from '@kubelab/topology';
-import type { Placed } from './boxes.js';
-import { clientName, type Layout, columnGap, railRoom } from './layout.js';
+import type { PlacedCard } from './boxes.js';
+import { clientName, type Layout, columnGap, linkChannelWidth } from './layout.js';
 import { channelHeight } from './machine-layout.js';
 import { linkKey } from './rates.js';
 
@@ -24,7 +24,7 @@ const cornerRadius = 10;
 const gapLanesWidth = 12;
 /** The x of the line along the left edge, to the lower rows of machines. */
 const edgeX = 13;
-const rank: Readonly<Record<Placed['zone'], number>> = { store: 0, api: 1, side: 2, machine: 3 };
+const zoneOrder: Readonly<Record<PlacedCard['zone'], number>> = { store: 0, api: 1, side: 2, machine: 3 };
 
 /**
  * Returns the keys of the links that the components declare in `calls`, whether or not they carry traffic.
@@ -43,8 +43,8 @@ export function plannedLinks(names: readonly string[]): Set<string> {
 }
 
 /** Returns the route from `a` to `b`. */
-export function routeOf(a: Placed, b: Placed, layout: Layout): Route {
-  if (rank[a.zone] > rank[b.zone]) return routeOf(b, a, layout).toReversed();
+export function routeOf(a: PlacedCard, b: PlacedCard, layout: Layout): Route {
+  if (zoneOrder[a.zone] > zoneOrder[b.zone]) return routeOf(b, a, layout).toReversed();
   if (b.zone === 'store') return routeBetweenMembers(a, b, layout);
   if (a.zone === 'store' && b.zone === 'api') return toApiserver(a, b, layout);
   const lane = laneOf(b, layout);
@@ -53,7 +53,7 @@ export function routeOf(a: Placed, b: Placed, layout: Layout): Route {
     const isUpper = cardsInZone(layout, 'api').some(({ y }) => y > a.y);
     const x = a.railX + lane.share * (isUpper ? gapLanesWidth : a.width - 16);
     const corners = toBus(b, layout.isWide && b.zone === 'machine' ? { ...lane, x } : lane, layout);
-    return rounded([{ x, y: a.y + a.height }, { x, y: lane.y }, ...corners.reverse()]);
+    return roundCorners([{ x, y: a.y + a.height }, { x, y: lane.y }, ...corners.reverse()]);
   }
   const isOnOneRail = a.zone === b.zone && (a.zone === 'machine' || a.x === b.x);
   const routeFromA = toBus(a, isOnOneRail ? lane : { ...laneOf(a, layout), y: lane.y }, layout);
@@ -63,10 +63,10 @@ export function routeOf(a: Placed, b: Placed, layout: Layout): Route {
     routeFromA.pop();
     routeFromB.pop();
   }
-  return rounded([...routeFromA, ...routeFromB.reverse()]);
+  return roundCorners([...routeFromA, ...routeFromB.reverse()]);
 }
 
-function cardsInZone({ places }: Layout, zone: Placed['zone']): Placed[] {
+function cardsInZone({ places }: Layout, zone: PlacedCard['zone']): PlacedCard[] {
   return [...places.values()].filter((place) => place.zone === zone);
 }
 
@@ -83,33 +83,33 @@ interface Lane extends Point {
 }
 
 /** Lanes are nested, so that the links of one column to one apiserver do not cross. */
-function laneOf(card: Placed, layout: Layout): Lane {
+function laneOf(card: PlacedCard, layout: Layout): Lane {
   const { bus, width, isWide } = layout;
   const sides = cardsInZone(layout, 'side');
-  const [leftCards, right] = [
+  const [leftCards, rightCards] = [
     sides.filter(({ x, railX }) => railX > x),
     sides.filter(({ x, railX }) => railX < x),
   ];
   const machineCards = cardsInZone(layout, 'machine').sort((a, b) => a.railX - b.railX);
-  const allClients = [...leftCards, ...machineCards, ...right.toReversed()];
-  const positionIn = (cards: readonly Placed[]) =>
+  const allClients = [...leftCards, ...machineCards, ...rightCards.toReversed()];
+  const positionIn = (cards: readonly PlacedCard[]) =>
     Math.max(0, cards.indexOf(card) + 0.5) / Math.max(1, cards.length);
-  const depthIn = (cards: readonly Placed[]) => {
+  const depthIn = (cards: readonly PlacedCard[]) => {
     const index = cards.indexOf(card);
     return index < 0 ? 0 : Math.min(2 * index, 2 * (cards.length - index) - 1) / cards.length;
   };
   const share = positionIn(allClients) - 0.5;
-  const y = bus.y + bus.height * depthIn(isWide ? [...leftCards, ...right.toReversed()] : allClients);
-  const inwardOffset = leftCards.includes(card) ? 0.5 - positionIn(leftCards) : positionIn(right) - 0.5;
+  const y = bus.y + bus.height * depthIn(isWide ? [...leftCards, ...rightCards.toReversed()] : allClients);
+  const inwardOffset = leftCards.includes(card) ? 0.5 - positionIn(leftCards) : positionIn(rightCards) - 0.5;
   const x =
     isWide && card.zone === 'side'
-      ? card.railX + inwardOffset * (railRoom - 8)
+      ? card.railX + inwardOffset * (linkChannelWidth - 8)
       : width / 2 + share * (columnGap - 12);
   return { x, y, share, depth: depthIn(machineCards) };
 }
 
 /** Returns the corners of the route from a card to the bus. */
-function toBus(card: Placed, lane: Lane, layout: Layout): Point[] {
+function toBus(card: PlacedCard, lane: Lane, layout: Layout): Point[] {
   const { x: railX, y: busY } = lane;
   switch (card.zone) {
     case 'store': {
@@ -135,7 +135,7 @@ function toBus(card: Placed, lane: Lane, layout: Layout): Point[] {
   }
 }
 
-function routeFromMachine(card: Placed, lane: Lane, { machines }: Layout): Point[] {
+function routeFromMachine(card: PlacedCard, lane: Lane, { machines }: Layout): Point[] {
   const channelY = (top: number) => top - channelHeight + 4 + lane.depth * (channelHeight - 6);
   const tops = machines.map(({ y }) => y);
   const cardChannelY = channelY(Math.max(...tops.filter((y) => y < card.y)));
@@ -154,12 +154,12 @@ function routeFromMachine(card: Placed, lane: Lane, { machines }: Layout): Point
 }
 
 /** Returns the x on a card's upper or lower edge where a line starts, slightly towards the other card. */
-function anchorX(from: Placed, to: Placed): number {
+function anchorX(from: PlacedCard, to: PlacedCard): number {
   return from.railX + Math.max(-0.36, Math.min(0.36, (to.railX - from.railX) / 900)) * from.width;
 }
 
 /** An apiserver in the lower of two rows is reached through the gap above it. */
-function toApiserver(member: Placed, api: Placed, layout: Layout): Route {
+function toApiserver(member: PlacedCard, api: PlacedCard, layout: Layout): Route {
   const top = Math.min(...cardsInZone(layout, 'api').map(({ y }) => y));
   const startX = anchorX(member, api);
   if (api.y === top) return routeFromMember(member, { x: anchorX(api, member), y: top }, layout, startX);
@@ -167,7 +167,7 @@ function toApiserver(member: Placed, api: Placed, layout: Layout): Route {
 }
 
 /** The link from an etcd member in the upper of two rows first goes down through the gap below it. */
-function routeFromMember(member: Placed, end: Point, layout: Layout, startX: number): Route {
+function routeFromMember(member: PlacedCard, end: Point, layout: Layout, startX: number): Route {
   const bottom = member.y + member.height;
   const lowestY = Math.max(...cardsInZone(layout, 'store').map(({ y, height }) => y + height));
   const start = { x: bottom === lowestY ? startX : member.railX, y: lowestY };
@@ -176,18 +176,18 @@ function routeFromMember(member: Placed, end: Point, layout: Layout, startX: num
   return bottom === lowestY ? descent : [{ x: start.x, y: bottom }, ...descent];
 }
 
-function routeBetweenMembers(a: Placed, b: Placed, layout: Layout): Route {
+function routeBetweenMembers(a: PlacedCard, b: PlacedCard, layout: Layout): Route {
   const members = cardsInZone(layout, 'store');
   const [upperY, lowerY] = [Math.min(...members.map(({ y }) => y)), Math.max(...members.map(({ y }) => y))];
   if (upperY !== lowerY) {
     // The many links of two rows share a line between the rows.
     const y = (upperY + a.height + lowerY) / 2;
-    const port = (card: Placed) => ({ x: card.railX, y: card.y === upperY ? card.y + card.height : card.y });
-    return rounded([port(a), { x: a.railX, y }, { x: b.railX, y }, port(b)]);
+    const attachmentPoint = (card: PlacedCard) => ({ x: card.railX, y: card.y === upperY ? card.y + card.height : card.y });
+    return roundCorners([attachmentPoint(a), { x: a.railX, y }, { x: b.railX, y }, attachmentPoint(b)]);
   }
   const distance = Math.abs(members.indexOf(a) - members.indexOf(b));
   if (distance === 1) {
-    const side = (card: Placed, other: Placed) => (other.x > card.x ? card.x + card.width : card.x);
+    const side = (card: PlacedCard, other: PlacedCard) => (other.x > card.x ? card.x + card.width : card.x);
     return [
       { x: side(a, b), y: a.y + a.height / 2 },
       { x: side(b, a), y: b.y + b.height / 2 },
@@ -195,7 +195,7 @@ function routeBetweenMembers(a: Placed, b: Placed, layout: Layout): Route {
   }
   const y = a.y - 8 * distance;
   const [from, to] = [anchorX(a, b), anchorX(b, a)];
-  return rounded([
+  return roundCorners([
     { x: from, y: a.y },
     { x: from, y },
     { x: to, y },
@@ -204,7 +204,7 @@ function routeBetweenMembers(a: Placed, b: Placed, layout: Layout): Route {
 }
 
 /** Replaces each corner with an arc. */
-export function rounded(corners: Route): Route {
+export function roundCorners(corners: Route): Route {
   const points = corners.filter((point, index) => !isSamePoint(point, corners[index - 1]));
   return points.flatMap((corner, index) => {
     const [before, after] = [points[index - 1], points[index + 1]];

@@ -18,9 +18,9 @@ const strideMs = 30_000;
  */
 export function spareTimes(inputs: readonly InputMark[], nowMs: number): number[] {
   const actionTimesMs = inputs.filter(({ isFollowUp }) => !isFollowUp).map(({ atMs }) => atMs);
-  const [lastActionAtMs, previousMs] = new Set(actionTimesMs.toReversed());
-  const recentMs = nowMs - (nowMs % strideMs);
-  return [lastActionAtMs, recentMs - (lastActionAtMs ?? 0) >= strideMs ? recentMs : previousMs]
+  const [lastActionAtMs, previousActionAtMs] = new Set(actionTimesMs.toReversed());
+  const roundedNowMs = nowMs - (nowMs % strideMs);
+  return [lastActionAtMs, roundedNowMs - (lastActionAtMs ?? 0) >= strideMs ? roundedNowMs : previousActionAtMs]
     .filter((timeMs) => timeMs !== undefined)
     .slice(0, startAgesMs.filter((ageMs) => nowMs >= ageMs).length);
 }

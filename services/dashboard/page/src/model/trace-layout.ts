@@ -114,7 +114,7 @@ export function spanGroupOf({ name }: SpanRecord): keyof typeof spanGroups {
   return firstWord === 'store' || firstWord === 'watch' || firstWord === 'raft' ? firstWord : 'node';
 }
 
-const requestPath = /^\/apis?\/(?:[^/]+\/)?v\d\w*\/(?:namespaces\/([^/]+)\/)?([^/]+)(?:\/([^/]+))?/;
+const requestPathPattern = /^\/apis?\/(?:[^/]+\/)?v\d\w*\/(?:namespaces\/([^/]+)\/)?([^/]+)(?:\/([^/]+))?/;
 const storeKey = /^\/registry\/[^/]+\/([^/]+)\/(.+)$/;
 
 /**
@@ -122,9 +122,9 @@ const storeKey = /^\/registry\/[^/]+\/([^/]+)\/(.+)$/;
  * `/registry/apps/deployments/default/web`.
  */
 export function objectOfPath(path: string): string {
-  const [plain = ''] = path.split('?');
-  const requestMatch = requestPath.exec(plain);
-  if (requestMatch === null) return storeKey.exec(plain)?.[2] ?? plain;
+  const [pathname = ''] = path.split('?');
+  const requestMatch = requestPathPattern.exec(pathname);
+  if (requestMatch === null) return storeKey.exec(pathname)?.[2] ?? pathname;
   return [requestMatch[1], requestMatch[3]].filter((part) => part !== undefined).join('/');
 }
 

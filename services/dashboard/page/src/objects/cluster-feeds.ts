@@ -20,7 +20,7 @@ import { type SliceState, sliceState } from '../model/empty-services.js';
 import { poll } from './clock.js';
 import type { Feed, FeedOptions } from './feed.js';
 import { type NodeCard, toNodeCard } from './model/nodes.js';
-import { type Amounts, type PodCell, podCell } from './model/pods.js';
+import { type Amounts, type PodCell, toPodCell } from './model/pods.js';
 import type { Column, RawRow } from './model/table.js';
 import {
   daemonSetWorkload,
@@ -68,7 +68,7 @@ export function usePods(namespace: string): Feed<PodCell> | undefined {
   return useFeed(path, () => ({
     path,
     include: 'Object' as const,
-    project: (row, columns) => podCell(objectOf<Pod>(row), statusOf(row, columns)),
+    project: (row, columns) => toPodCell(objectOf<Pod>(row), statusOf(row, columns)),
   }));
 }
 
@@ -90,7 +90,7 @@ export function useSlices(): Feed<SliceState> | undefined {
   }));
 }
 
-const projections = {
+const workloadConverters = {
   deployments: (row: RawRow) => deploymentWorkload(objectOf<Deployment>(row)),
   statefulsets: (row: RawRow) => statefulSetWorkload(objectOf<StatefulSet>(row)),
   daemonsets: (row: RawRow) => daemonSetWorkload(objectOf<DaemonSet>(row)),
@@ -98,13 +98,13 @@ const projections = {
 } as const;
 
 export function useWorkloads(
-  resource: keyof typeof projections,
+  resource: keyof typeof workloadConverters,
   namespace: string,
 ): Feed<Workload> | undefined {
   const group = resource === 'jobs' ? 'batch' : 'apps';
   const scope = namespace === '' ? '' : `/namespaces/${namespace}`;
   const path = `/apis/${group}/v1${scope}/${resource}`;
-  return useFeed(path, () => ({ path, include: 'Object' as const, project: projections[resource] }));
+  return useFeed(path, () => ({ path, include: 'Object' as const, project: workloadConverters[resource] }));
 }
 
 export function useReplicaSets(namespace: string): Feed<ReplicaSetCard> | undefined {

@@ -121,9 +121,9 @@ export class Feed<Item extends { readonly key: string }> {
 
   /** Returns whether an apiserver has sent the list. */
   async #loadList(signal: AbortSignal): Promise<boolean> {
-    const cancelPreview = runLater(() => void this.#preview(signal), slowReadMs);
+    const cancelPreview = runLater(() => void this.#previewLastKnown(signal), slowReadMs);
     try {
-      if (await this.#readApi(signal)) return true;
+      if (await this.#tryReadFromApi(signal)) return true;
       if (this.#state.peek().kind !== 'last-known') this.#showLastKnown(await this.#readLastKnown(signal));
     } catch (error) {
       if (signal.aborted) return false;
@@ -135,7 +135,7 @@ export class Feed<Item extends { readonly key: string }> {
     return false;
   }
 
-  async #preview(signal: AbortSignal): Promise<void> {
+  async #previewLastKnown(signal: AbortSignal): Promise<void> {
     const isWaiting = () => this.#state.peek().kind === 'loading' && apiState.peek() === 'current';
     if (!isWaiting()) return;
     try {
@@ -148,7 +148,7 @@ export class Feed<Item extends { readonly key: string }> {
   }
 
   /** Returns false if an outage prevents the read. */
-  async #readApi(signal: AbortSignal): Promise<boolean> {
+  async #tryReadFromApi(signal: AbortSignal): Promise<boolean> {
     const state = apiState.peek();
     if (state === 'unreachable') return false;
     // Wait longer after a failure: if history-0 is unavailable too, a slow apiserver is the only source left.
@@ -168,7 +168,7 @@ export class Feed<Item extends { readonly key: string }> {
     const items: Item[] = [];
     let continueToken: string | undefined;
     do {
-      const query = { ...this.#query(), resourceVersion, limit: pageSize, continue: continueToken };
+      const query = { ...this.#buildQuery(), resourceVersion, limit: pageSize, continue: continueToken };
       const table = this.#appendRows(
         await listSlots.run(() => requestJson(this.#options.path, { query, accept: tableMediaType, signal })),
         items,
@@ -182,7 +182,7 @@ export class Feed<Item extends { readonly key: string }> {
   }
 
   #readLastKnown(signal: AbortSignal): Promise<LastKnownFacts> {
-    const body = { path: this.#options.path, ...this.#query() };
+    const body = { path: this.#options.path, ...this.#buildQuery() };
     return requestJson('/dashboard/last-known/table', { method: 'POST', body, signal });
   }
 
@@ -215,7 +215,7 @@ export class Feed<Item extends { readonly key: string }> {
   #watch(): void {
     const { signal } = this.#abortController;
     const query = {
-      ...this.#query(),
+      ...this.#buildQuery(),
       watch: 'true',
       allowWatchBookmarks: 'true',
       resourceVersion: this.#revision,
@@ -285,7 +285,7 @@ export class Feed<Item extends { readonly key: string }> {
     scheduleRender(this.#incrementVersion);
   }
 
-  #query(): Record<string, string | undefined> {
+  #buildQuery(): Record<string, string | undefined> {
     const { include, labelSelector, fieldSelector } = this.#options;
     const omitIfEmpty = (text: string | undefined) => (text === '' ? undefined : text);
     return {

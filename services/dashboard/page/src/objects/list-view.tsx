@@ -14,7 +14,7 @@ import {
   matchesWords,
   type SortOrder,
   type Row,
-  rowOf,
+  parseRow,
   selectColumns,
   wordsOf,
 } from './model/table.js';
@@ -35,7 +35,7 @@ export function ListView({ kind }: { readonly kind: Kind }) {
     include: 'Metadata' as const,
     labelSelector: labels,
     watchable: kind.verbs.includes('watch'),
-    project: rowOf,
+    project: parseRow,
   }));
   const search = useRef<HTMLInputElement>(null);
   useEffect(() => {
@@ -56,8 +56,8 @@ export function ListView({ kind }: { readonly kind: Kind }) {
         <KindPicker
           kinds={kinds.value ?? []}
           currentKind={kind}
-          onPick={(picked) => {
-            location.hash = listLink(picked, { ns: namespace }).slice(1);
+          onPick={(pickedKind) => {
+            location.hash = listLink(pickedKind, { ns: namespace }).slice(1);
           }}
         />
         <CollapsibleFilters values={[namespace, labels, searchText]}>
@@ -144,10 +144,10 @@ function Rows(props: {
   const columns = useMemo(() => visibleColumns.map(({ column }) => column), [visibleColumns]);
   const rows = useMemo(() => {
     const words = wordsOf(props.searchText);
-    const projected = feed.items.items().map((row) => {
+    const projectedRows = feed.items.items().map((row) => {
       return { ...row, cells: visibleColumns.map(({ cellOf }) => cellOf(row)) };
     });
-    const matchingRows = words.length === 0 ? projected : projected.filter((row) => matchesWords(row, words));
+    const matchingRows = words.length === 0 ? projectedRows : projectedRows.filter((row) => matchesWords(row, words));
     return order.column === -1 ? matchingRows : matchingRows.sort(compareRows(columns, order));
   }, [version, columns, props.searchText, order]);
   const state = feed.state.value;
@@ -210,8 +210,8 @@ export function UnknownKind({ kindName }: { readonly kindName: string }) {
         <KindPicker
           kinds={kinds.value}
           currentKind={undefined}
-          onPick={(picked) => {
-            location.hash = listLink(picked).slice(1);
+          onPick={(pickedKind) => {
+            location.hash = listLink(pickedKind).slice(1);
           }}
         />
       </header>

@@ -36,8 +36,8 @@ export function ObjectView(objectRef: ObjectRef) {
         ]
       : []),
   ];
-  const requested = route.value.query.get('tab');
-  const tab = tabs.find(({ id }) => id === requested)?.id ?? tabs[0]?.id ?? 'yaml';
+  const requestedTab = route.value.query.get('tab');
+  const tab = tabs.find(({ id }) => id === requestedTab)?.id ?? tabs[0]?.id ?? 'yaml';
   useEffect(() => {
     document.title = `${name} · ${kind.kind} · kubelab`;
   }, [name, kind]);

@@ -51,12 +51,12 @@ export function DiffText(props: {
   const { before, after, contextLines = 3 } = props;
   const lines = useMemo(() => foldUnchanged(diffLines(before, after), contextLines), [before, after, contextLines]);
   const addedCount = lines.filter(({ kind }) => kind === 'added').length;
-  const removed = lines.filter(({ kind }) => kind === 'removed').length;
-  if (addedCount + removed === 0) return <p class="o-note">There is no difference.</p>;
+  const removedCount = lines.filter(({ kind }) => kind === 'removed').length;
+  if (addedCount + removedCount === 0) return <p class="o-note">There is no difference.</p>;
   return (
     <figure class="o-diff">
       <figcaption>
-        <span class="o-good">{addedCount} added</span>, <span class="o-bad">{removed} removed</span>
+        <span class="o-good">{addedCount} added</span>, <span class="o-bad">{removedCount} removed</span>
       </figcaption>
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, so it must be reachable by keys. */}
       <section class="o-yaml mono" tabIndex={0} aria-label="Differences, line by line">

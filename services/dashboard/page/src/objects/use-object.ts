@@ -2,7 +2,7 @@ import { isObject, type JsonObject } from '@kubelab/api/json';
 import { useEffect, useState } from 'preact/hooks';
 import type { FeedOptions } from './feed.js';
 import { type Kind, pathOf } from './model/kinds.js';
-import { type RawRow, rowOf } from './model/table.js';
+import { type RawRow, parseRow } from './model/table.js';
 import { useFeed } from './use-feed.js';
 
 export interface ObjectState {
@@ -51,5 +51,5 @@ export function useObject(
 
 /** Keeps the row's whole object, which includes kind and apiVersion, under the row's key. */
 function keyedObjectOf(row: RawRow): KeyedObject {
-  return { key: rowOf(row).key, object: isObject(row.object) ? row.object : {} };
+  return { key: parseRow(row).key, object: isObject(row.object) ? row.object : {} };
 }

@@ -45,8 +45,8 @@ export function VirtualTable({ label, columns, rows, order, onSort, linkOf }: Vi
   const onKeyDown = (event: KeyboardEvent) => {
     // Ignore keys that are pressed on the sort buttons.
     if (event.target !== event.currentTarget) return;
-    const page = Math.max(1, Math.floor(view.height / rowPixels) - 1);
-    const nextIndex = rowIndexAfterKey(event.key, activeIndex, rows.length, page);
+    const rowsPerPage = Math.max(1, Math.floor(view.height / rowPixels) - 1);
+    const nextIndex = rowIndexAfterKey(event.key, activeIndex, rows.length, rowsPerPage);
     const row = rows[nextIndex ?? activeIndex];
     if (event.key === 'Enter' && row !== undefined) location.hash = linkOf(row).slice(1);
     if (nextIndex === undefined || row === undefined) return;
@@ -167,12 +167,12 @@ function HeadCell(props: {
   );
 }
 
-function rowIndexAfterKey(key: string, index: number, count: number, page: number): number | undefined {
+function rowIndexAfterKey(key: string, index: number, count: number, rowsPerPage: number): number | undefined {
   const indexByKey: Readonly<Record<string, number>> = {
     ArrowDown: index + 1,
     ArrowUp: index - 1,
-    PageDown: index + page,
-    PageUp: index - page,
+    PageDown: index + rowsPerPage,
+    PageUp: index - rowsPerPage,
     Home: 0,
     End: count - 1,
   };

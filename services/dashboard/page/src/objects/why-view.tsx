@@ -82,7 +82,7 @@ function Decisions({ pod }: { readonly pod: string }) {
     setError('');
     readDecisions(schedulers, pod).then(setDecisions, showError);
   }, [pod, schedulers.join()]);
-  const queryNow = async () => {
+  const runDryRun = async () => {
     const [namespace = '', name = ''] = pod.split('/');
     const podList = await list(`/api/v1/namespaces/${namespace}/pods`, {
       fieldSelector: `metadata.name=${name}`,
@@ -125,7 +125,7 @@ function Decisions({ pod }: { readonly pod: string }) {
             </select>
           </label>
         ) : null}
-        <button type="button" class="button" onClick={() => void queryNow().catch(showError)}>
+        <button type="button" class="button" onClick={() => void runDryRun().catch(showError)}>
           Try again now
         </button>
         <a href={`${podLink(pod.split('/')[0] ?? '', pod.split('/')[1] ?? '')}`}>Open the pod</a>
@@ -156,14 +156,14 @@ function schedulerNames(): string[] {
 async function readDecisions(schedulers: readonly string[], key: string): Promise<Decision[]> {
   const { decisions, pod }: { decisions?: unknown; pod?: { node: string; uid?: string } | null } =
     await callLeader(schedulers, 'debug.decisions', { pod: key });
-  const remembered = Array.isArray(decisions) ? decisions.filter(isDecision) : [];
-  if (!pod?.node || pod.node === remembered[0]?.node) return remembered;
+  const recentDecisions = Array.isArray(decisions) ? decisions.filter(isDecision) : [];
+  if (!pod?.node || pod.node === recentDecisions[0]?.node) return recentDecisions;
   try {
     const { decision } = await queryHistory<{ decision?: unknown }>('decision', { uid: pod.uid });
-    return [decision, ...remembered].filter(isDecision);
+    return [decision, ...recentDecisions].filter(isDecision);
   } catch (error) {
     // Ignore the error, because the history service is optional.
-    if (error instanceof ApiError) return remembered;
+    if (error instanceof ApiError) return recentDecisions;
     throw error;
   }
 }

@@ -11,7 +11,7 @@ import {
   podsByOwner,
   progressOf,
   type ReplicaSetCard,
-  revisionGroups,
+  groupByRevision,
   type Workload,
 } from './model/workloads.js';
 import { Age, ErrorNotice, FeedBanner, NamespaceField, PodCells, Spinner, ToneLegend } from './parts.js';
@@ -134,7 +134,7 @@ function WorkloadCard(props: {
 }) {
   const { workload, replicaSets, byOwner, showsAllNamespaces } = props;
   const progress = progressOf(workload);
-  const groups = revisionGroups(workload, replicaSets, byOwner);
+  const groups = groupByRevision(workload, replicaSets, byOwner);
   const { kind, namespace, name, createdMs } = workload;
   const resource = `${kind.toLowerCase()}s`;
   return (

@@ -36,7 +36,7 @@ export const workersOutliveReloads = ((): boolean => {
 
 export function openWorker(
   url: string,
-  receive: (message: FromWorker, sender: ClusterWorker) => void,
+  onMessage: (message: FromWorker, sender: ClusterWorker) => void,
   name = crypto.getRandomValues(new Uint32Array(2)).join('-'),
 ): ClusterWorker {
   const options = { name, extendedLifetime: true };
@@ -47,10 +47,10 @@ export function openWorker(
     post: (message) => port.postMessage(message),
     terminate: () => handle.post({ type: 'end' }),
   };
-  port.onmessage = ({ data }: MessageEvent<FromWorker>) => receive(data, handle);
+  port.onmessage = ({ data }: MessageEvent<FromWorker>) => onMessage(data, handle);
   worker.onerror = (event: ErrorEvent) => {
     const message = `The cluster in this tab has failed: ${event.message ?? 'its code could not be loaded'}`;
-    receive({ type: 'phase', phase: { type: 'failed', message } }, handle);
+    onMessage({ type: 'phase', phase: { type: 'failed', message } }, handle);
   };
   return handle;
 }

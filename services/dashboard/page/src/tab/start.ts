@@ -28,7 +28,7 @@ export function startTab(buildHash: string): Promise<void> {
   const withSite = (send: (loadedSite: Site) => void) => void site.then((loadedSite) => loadedSite && send(loadedSite));
   const transport = new WorkerTransport((message) => withSite(() => workers.active.post(message)));
   const listener = (message: FromWorker) => {
-    receive(transport, message);
+    handleWorkerMessage(transport, message);
     if (message.type !== 'time' || phase.peek().type !== 'ready') return;
     // Keep spare workers paused at likely rewind targets, so that a rewind is fast.
     const spareTimesMs = spareTimes(inputs.peek(), message.time.elapsedMs);
@@ -37,11 +37,11 @@ export function startTab(buildHash: string): Promise<void> {
   const workers: Workers = new Workers(`assets/worker-${buildHash}.js`, listener, handover);
   // Errors are ignored: the call fails only if the cluster has failed or is rewound, and `phase` reports
   // both.
-  const reportVisibility = () => void Promise.allSettled([transport.remote('setHidden')(document.hidden)]);
+  const reportVisibility = () => void Promise.allSettled([transport.remoteMethod('setHidden')(document.hidden)]);
   const startCluster = (initialState: InitialState) =>
     withSite((loadedSite) => workers.active.post({ type: 'begin', site: loadedSite, beginning: initialState }));
   const rewind = async (toMs: number) => {
-    const moment = await transport.remote('moment')(toMs);
+    const moment = await transport.remoteMethod('moment')(toMs);
     workers.rewind(toMs);
     startCluster({ moment, paused: true, speed: time.peek().speed });
     resetForRewind(transport, toMs);
@@ -94,7 +94,7 @@ function markFailed(message: string): undefined {
   phase.value = { type: 'failed', message };
 }
 
-function receive(transport: WorkerTransport, message: FromWorker): void {
+function handleWorkerMessage(transport: WorkerTransport, message: FromWorker): void {
   switch (message.type) {
     case 'reply':
       transport.receive(message.id, message.reply);
@@ -118,26 +118,26 @@ function receive(transport: WorkerTransport, message: FromWorker): void {
 }
 
 function tabOf(transport: WorkerTransport, rewind: Tab['rewind']): Tab {
-  const encodeMoment = transport.remote('moment');
+  const encodeMoment = transport.remoteMethod('moment');
   return {
     phase,
     time,
     inputs,
-    pause: transport.remote('pause'),
-    resume: transport.remote('resume'),
-    setSpeed: transport.remote('setSpeed'),
-    step: transport.remote('step'),
-    pending: transport.remote('pending'),
-    drop: transport.remote('drop'),
-    stopReplay: transport.remote('stopReplay'),
-    run: transport.remote('run'),
-    interrupt: transport.remote('interrupt'),
-    type: transport.remote('type'),
-    finishEdit: transport.remote('finishEdit'),
-    complete: transport.remote('complete'),
-    files: transport.remote('files'),
-    saveFile: transport.remote('saveFile'),
-    openStreams: transport.remote('openStreams'),
+    pause: transport.remoteMethod('pause'),
+    resume: transport.remoteMethod('resume'),
+    setSpeed: transport.remoteMethod('setSpeed'),
+    step: transport.remoteMethod('step'),
+    pending: transport.remoteMethod('pending'),
+    drop: transport.remoteMethod('drop'),
+    stopReplay: transport.remoteMethod('stopReplay'),
+    run: transport.remoteMethod('run'),
+    interrupt: transport.remoteMethod('interrupt'),
+    type: transport.remoteMethod('type'),
+    finishEdit: transport.remoteMethod('finishEdit'),
+    complete: transport.remoteMethod('complete'),
+    files: transport.remoteMethod('files'),
+    saveFile: transport.remoteMethod('saveFile'),
+    openStreams: transport.remoteMethod('openStreams'),
     followShell: (listener) => transcript.subscribe(listener),
     createShareLink: async () => urlOf(await encodeMoment()),
     rewind,

@@ -22,16 +22,16 @@ export interface Tab extends TabCalls {
 /** Set before the first render if the cluster runs in this tab. */
 export const tab = signal<Tab | undefined>(undefined);
 
-const rewinds = new EventTarget();
+const rewindEvents = new EventTarget();
 
 /**
  * A rewind closes all views and sockets. Modules that keep other cluster state clear it in
  * `reset`.
  */
 export function onRewind(reset: () => void): void {
-  rewinds.addEventListener('rewind', reset);
+  rewindEvents.addEventListener('rewind', reset);
 }
 
 export function announceRewind(): void {
-  rewinds.dispatchEvent(new Event('rewind'));
+  rewindEvents.dispatchEvent(new Event('rewind'));
 }

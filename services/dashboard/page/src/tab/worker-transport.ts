@@ -5,7 +5,7 @@ import type { Reply, ToWorker, WorkerCalls } from './protocol.js';
 /** Carries the dashboard's requests, sockets and calls to the Web Worker that runs the in-browser cluster. */
 export class WorkerTransport implements Transport {
   readonly post: (message: ToWorker) => void;
-  readonly #readers = new Map<number, (reply: Reply) => void>();
+  readonly #replyHandlers = new Map<number, (reply: Reply) => void>();
   #lastId = 0;
 
   constructor(post: (message: ToWorker) => void) {
@@ -13,25 +13,25 @@ export class WorkerTransport implements Transport {
   }
 
   /** Registers the reply handler of a new call, request or socket, and returns its ID. */
-  registerHandler(reader: (reply: Reply) => void): number {
+  registerHandler(onReply: (reply: Reply) => void): number {
     this.#lastId += 1;
-    this.#readers.set(this.#lastId, reader);
+    this.#replyHandlers.set(this.#lastId, onReply);
     return this.#lastId;
   }
 
   receive(id: number, reply: Reply): void {
-    this.#readers.get(id)?.(reply);
-    if (reply.type === 'end') this.#readers.delete(id);
+    this.#replyHandlers.get(id)?.(reply);
+    if (reply.type === 'end') this.#replyHandlers.delete(id);
   }
 
   /** Fails all open calls, requests and sockets. Called on a rewind, when another worker takes over. */
   failAll(): void {
-    for (const id of [...this.#readers.keys()])
+    for (const id of [...this.#replyHandlers.keys()])
       this.receive(id, { type: 'end', error: 'The cluster was rewound.' });
   }
 
   /** Returns a function that calls the worker's function of this name. */
-  remote<Name extends keyof WorkerCalls>(name: Name) {
+  remoteMethod<Name extends keyof WorkerCalls>(name: Name) {
     return (...args: Parameters<WorkerCalls[Name]>) =>
       new Promise<Awaited<ReturnType<WorkerCalls[Name]>>>((resolve, reject) => {
         const id = this.registerHandler((reply) => {
@@ -48,7 +48,7 @@ export class WorkerTransport implements Transport {
       signal?.throwIfAborted();
       let writer: ReadableStreamDefaultController<Uint8Array> | undefined;
       const fail = (error: unknown) => {
-        this.#readers.delete(id);
+        this.#replyHandlers.delete(id);
         this.post({ type: 'close', id });
         writer?.error(error);
         reject(error);

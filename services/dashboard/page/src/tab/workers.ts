@@ -27,9 +27,9 @@ export class Workers {
 
   constructor(url: string, receive: (message: FromWorker) => void, handover: Handover | undefined) {
     // A spare worker sends a message only to report its failure. A rewind then starts from the beginning.
-    const route = (message: FromWorker, sender: ClusterWorker) =>
+    const routeMessage = (message: FromWorker, sender: ClusterWorker) =>
       sender === this.active ? receive(message) : this.#failedWorkers.add(sender);
-    this.#openWorker = (name) => openWorker(url, route, name);
+    this.#openWorker = (name) => openWorker(url, routeMessage, name);
     this.active = this.#openWorker(handover?.active);
     this.#spares = (handover?.spares ?? []).map(({ name, atMs }) => ({
       worker: this.#openWorker(name),
@@ -43,14 +43,14 @@ export class Workers {
    * run to replay.
    */
   trail(site: Site, moment: string, timesMs: readonly number[]): void {
-    const placed = timesMs.map((atMs) => {
+    const newSpares = timesMs.map((atMs) => {
       const spare = this.#takeSpare(atMs);
       const worker = spare?.worker ?? this.#openWorker();
       if (spare?.atMs !== atMs || spare.isInherited) worker.post({ type: 'trail', site, moment, atMs });
       return { worker, atMs };
     });
     for (const { worker } of this.#spares) worker.terminate();
-    this.#spares = placed;
+    this.#spares = newSpares;
   }
 
   /** Replaces the active worker with the closest spare at or before `toMs`, or with a new worker. */

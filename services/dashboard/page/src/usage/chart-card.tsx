@@ -28,7 +28,7 @@ interface Props {
   readonly onSelect: (period: Period) => void;
 }
 
-function pointOf({ startMs, stepMs, points }: UsageResponse, timeMs: number): number {
+function pointIndexAt({ startMs, stepMs, points }: UsageResponse, timeMs: number): number {
   return Math.min(points - 1, Math.max(0, Math.round((timeMs - startMs) / stepMs)));
 }
 
@@ -123,7 +123,7 @@ function summaryOf(chart: Chart, response: UsageResponse): string {
 
 /** The highest value at the cursor. */
 function HighestValue({ chart, response, cursor }: Props) {
-  const [top] = cursor.value === undefined ? [] : valuesAt(chart, pointOf(response, cursor.value.timeMs));
+  const [top] = cursor.value === undefined ? [] : valuesAt(chart, pointIndexAt(response, cursor.value.timeMs));
   if (top === undefined) return null;
   return (
     <span class="g-highest number" aria-hidden="true">
@@ -135,7 +135,7 @@ function HighestValue({ chart, response, cursor }: Props) {
 
 function CursorLine({ chart, response, cursor }: Props) {
   if (cursor.value === undefined) return null;
-  const point = pointOf(response, cursor.value.timeMs);
+  const point = pointIndexAt(response, cursor.value.timeMs);
   const timeMs = response.startMs + point * response.stepMs;
   const percent = percentOf(response, timeMs);
   const values = valuesAt(chart, point);
@@ -167,7 +167,7 @@ function CursorLine({ chart, response, cursor }: Props) {
 function CursorSlider({ chart, response, cursor, label }: Props & { readonly label: string }) {
   const { metric } = chart;
   const lastPoint = response.points - 1;
-  const point = pointOf(response, cursor.value?.timeMs ?? Number.POSITIVE_INFINITY);
+  const point = pointIndexAt(response, cursor.value?.timeMs ?? Number.POSITIVE_INFINITY);
   const timeOf = (index: number) => response.startMs + Math.min(lastPoint, Math.max(0, index)) * response.stepMs;
   const values = valuesAt(chart, point).map(
     ({ line, value }) => `${line.label} ${valueText(usageMetrics[metric].unit, value)}`,

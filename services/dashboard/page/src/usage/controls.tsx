@@ -40,7 +40,7 @@ const filterFieldsByScope = {
   ],
   components: [['component', 'Component or kind']],
 } as const;
-const rankings = ['cpu', 'memory', 'received', 'sent', 'restarts'] as const;
+const rankingMetrics = ['cpu', 'memory', 'received', 'sent', 'restarts'] as const;
 
 /** Applies the changes to the URL as a new browser history entry, so that Back undoes a zoom. */
 export function visit(changes: QueryChanges): void {
@@ -65,7 +65,7 @@ export function Scopes({ viewState }: Props) {
   );
 }
 
-export function Periods({ viewState }: Props) {
+export function PeriodControls({ viewState }: Props) {
   const isPresetPeriod = viewState.sinceMs === undefined && viewState.untilMs === undefined;
   return (
     <>
@@ -134,7 +134,7 @@ export function Filters({ viewState }: Props) {
               value={viewState.top}
               onChange={({ currentTarget }) => setQuery({ top: currentTarget.value })}
             >
-              {rankings.map((metric) => (
+              {rankingMetrics.map((metric) => (
                 <option key={metric} value={metric}>
                   {usageMetrics[metric].title}
                 </option>

@@ -6,7 +6,7 @@ import { formatLogTime } from '../logs/times.js';
 import { route } from '../router.js';
 import { Notice } from '../ui/notice.js';
 import { ChartCard, type Cursor } from './chart-card.js';
-import { Filters, Periods, Scopes, visit } from './controls.js';
+import { Filters, PeriodControls, Scopes, visit } from './controls.js';
 import { drillDown, usageLink, parseUsageViewState, periodChanges } from './model/address.js';
 import { buildCharts, labelsOf } from './model/charts.js';
 import { timeRangeOf, swatchOf } from './plot.js';
@@ -23,7 +23,7 @@ export default function UsageView() {
         <h1>Usage</h1>
         <Scopes viewState={viewState} />
         <span class="spacer" />
-        <Periods viewState={viewState} />
+        <PeriodControls viewState={viewState} />
       </header>
       <Filters viewState={viewState} />
       {error === undefined ? null : (
@@ -44,11 +44,11 @@ function Charts({ usage }: { readonly usage: Usage }) {
   const charts = buildCharts(response, viewState);
   const { sinceMs, untilMs } = timeRangeOf(response);
   const stepText = response.stepMs < 60_000 ? `${response.stepMs / 1_000} s` : `${response.stepMs / 60_000} min`;
-  const period = `${formatLogTime(sinceMs)} to ${formatLogTime(untilMs)}`;
+  const periodText = `${formatLogTime(sinceMs)} to ${formatLogTime(untilMs)}`;
   if (charts.length === 0)
     return (
       <Notice title="There are no samples">
-        No matching usage data was recorded from {period}. Samples are taken every 10 s.
+        No matching usage data was recorded from {periodText}. Samples are taken every 10 s.
       </Notice>
     );
   return (
@@ -68,7 +68,7 @@ function Charts({ usage }: { readonly usage: Usage }) {
         ))}
       </div>
       <p class="muted g-note">
-        {period}, a point every {stepText}. Drag across a chart to zoom. The arrow keys move the cursor.
+        {periodText}, a point every {stepText}. Drag across a chart to zoom. The arrow keys move the cursor.
       </p>
       <MarkerList usage={usage} />
     </>

@@ -8,7 +8,7 @@ import { clusterNowMs } from '../cluster-clock.js';
 import { poll } from '../objects/clock.js';
 import { queryHistory } from '../past.js';
 import { session } from '../session.js';
-import { periodLengths, periodOf, queryOf, type UsageViewState } from './model/address.js';
+import { periodLengths, periodOf, toUsageQuery, type UsageViewState } from './model/address.js';
 import { type Mark, buildMarks } from './model/charts.js';
 
 const slowRefreshMs = 60_000;
@@ -35,7 +35,7 @@ async function loadUsage(viewState: UsageViewState, signal: AbortSignal): Promis
     if (!signal.aborted) marksError = asRequestError(error).message;
   };
   const [response, incidents, rollouts] = await Promise.all([
-    queryHistory<UsageResponse>('usage', { ...queryOf(viewState), ...period }, signal),
+    queryHistory<UsageResponse>('usage', { ...toUsageQuery(viewState), ...period }, signal),
     session.peek()?.operator
       ? queryHistory<IncidentList>('incidents', period, signal).catch(recordMarksError)
       : undefined,

@@ -74,7 +74,7 @@ function Rewind() {
 
 function ShareLink() {
   const [url, setUrl] = useState('');
-  const [result, setResult] = useState('');
+  const [statusMessage, setResult] = useState('');
   useEffect(() => {
     const copyLink = async () => {
       const link = await getCluster().createShareLink();
@@ -86,7 +86,7 @@ function ShareLink() {
   return (
     <>
       <p role="status">
-        <strong>{result}</strong>
+        <strong>{statusMessage}</strong>
       </p>
       {url === '' ? null : (
         <input

@@ -6,7 +6,7 @@ import { useKeys } from '../ui/use-keys.js';
 import { Editor } from './editor.js';
 import { MessageFilters, MessagesPane } from './messages.js';
 import { runningCommand } from './shell.js';
-import { pane, panes, showPane } from './state.js';
+import { openPane, panes, showPane } from './state.js';
 import { Terminal } from './terminal.js';
 
 const paneDefinitions = {
@@ -23,7 +23,7 @@ export function Dock() {
   const dockRef = useRef<HTMLElement>(null);
   const isTall = useSignal(false);
   const focusRequests = useSignal(0);
-  const focusPane = (name: typeof pane.value) => {
+  const focusPane = (name: typeof openPane.value) => {
     showPane(name);
     focusRequests.value += 1;
   };
@@ -37,7 +37,7 @@ export function Dock() {
     return () => focusPane('Terminal');
   }, [isEditing]);
   useKeys({ t: () => focusPane('Terminal'), e: () => focusPane('Editor'), m: () => focusPane('Messages') });
-  const activePane = pane.value;
+  const activePane = openPane.value;
   const Content = activePane === undefined ? undefined : paneDefinitions[activePane].Content;
   return (
     <section

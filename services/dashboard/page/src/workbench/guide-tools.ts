@@ -1,14 +1,14 @@
 import { guidePath } from '../learn/open-guide.js';
 import { activeDialog } from './dialogs.js';
 import { runCommand, transcript } from './shell.js';
-import { showErrorOnFailure, getCluster, isPaused, pane, showPane } from './state.js';
+import { showErrorOnFailure, getCluster, isPaused, openPane, showPane } from './state.js';
 import { stepIntoElection } from './stepping.js';
 
 const narrowScreen = matchMedia('(max-width: 820px)');
 
 // Close the Messages pane when the guide moves to another page, to free the space.
 guidePath.subscribe(() => {
-  if (pane.peek() === 'Messages') showPane(undefined);
+  if (openPane.peek() === 'Messages') showPane(undefined);
 });
 
 function runGuideCommand(line: string): void {

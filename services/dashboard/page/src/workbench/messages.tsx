@@ -3,11 +3,11 @@ import { components } from '../live/live.js';
 import { useCapture } from '../live/messages/capture.js';
 import { MessageDialog, type MessageRef } from '../live/messages/message-dialog.js';
 import { nextMessage } from '../live/next-message.js';
-import { raftChanges, raftHistory } from '../live/raft/history.js';
+import { raftChangeCount, raftHistory } from '../live/raft/history.js';
 import type { MessageFilter, PendingMessage } from '../tab/contract.js';
 import { describeMessage } from './model/message-words.js';
 import { showErrorOnFailure, getCluster, isPaused } from './state.js';
-import { dropNext, messageFilter, isStepping, passed, stepToNextMessage, stepIntoElection } from './stepping.js';
+import { dropNext, messageFilter, isStepping, steppedMessages, stepToNextMessage, stepIntoElection } from './stepping.js';
 
 const filterOptions: readonly (readonly [MessageFilter, string])[] = [
   ['election', 'Elections'],
@@ -45,7 +45,7 @@ export function MessagesPane() {
         {message === undefined ? <NoMessage /> : <NextMessage message={message} />}
       </div>
       <ol class="stepper-passed" aria-label="Earlier messages">
-        {passed.value.map(({ message: earlierMessage, isDropped }) => (
+        {steppedMessages.value.map(({ message: earlierMessage, isDropped }) => (
           <li key={earlierMessage.id}>
             <span class={`badge ${isDropped ? 'badge-bad' : ''}`}>{isDropped ? 'dropped' : 'delivered'}</span>{' '}
             <OpenButton message={earlierMessage} /> {describeMessage(earlierMessage)[0]}
@@ -107,10 +107,10 @@ function OpenButton({ message }: { readonly message: PendingMessage }) {
 
 function NoMessage() {
   // Reading the signal re-renders this component whenever an etcd member reports its state.
-  void raftChanges.value;
+  void raftChangeCount.value;
   const leader = raftHistory.membersAt(Number.POSITIVE_INFINITY).find(({ status }) => status?.role === 'leader');
   const showsElectionHints = messageFilter.value === 'election' && leader !== undefined;
-  if (showsElectionHints && passed.value.some(({ message }) => message.kind.includes('Vote')))
+  if (showsElectionHints && steppedMessages.value.some(({ message }) => message.kind.includes('Vote')))
     return (
       <>
         <div class="stepper-words">

@@ -39,10 +39,10 @@ function moveInHistory(direction: 1 | -1): void {
 }
 
 async function completeLine(): Promise<void> {
-  const requested = line.value;
-  const words = await getCluster().complete(requested);
-  if (line.value !== requested) return;
-  setLine(applyCompletion(requested, words));
+  const requestedLine = line.value;
+  const words = await getCluster().complete(requestedLine);
+  if (line.value !== requestedLine) return;
+  setLine(applyCompletion(requestedLine, words));
   if (words.length > 1) completions.value = words;
 }
 
@@ -57,7 +57,7 @@ const controlKeys = new Map([
   ['u', () => setLine('')],
 ]);
 
-function placeholder(): string {
+function placeholderText(): string {
   if (runningCommand.value === undefined) return 'Type a command';
   return runningCommand.value.isReading
     ? 'Input for the running program. Ctrl+D ends the input'
@@ -93,7 +93,7 @@ export function Prompt() {
         <textarea
           id={fieldId}
           aria-label="Command"
-          placeholder={placeholder()}
+          placeholder={placeholderText()}
           rows={Math.min(rowsMax, line.value.split('\n').length)}
           wrap="off"
           spellcheck={false}

@@ -6,12 +6,12 @@ import { type CommandRun, isAtPrompt, runsUntilInterrupted, withShellEvent } fro
 import { showErrorOnFailure, getCluster, showPane, workbenchError } from './state.js';
 
 const historyMax = 200;
-const queuedMax = 20;
+const queueLengthMax = 20;
 
 export const transcript = signal<readonly CommandRun[]>([]);
 export const runningCommand = computed(() => transcript.value.findLast(({ exitCode }) => exitCode === undefined));
 /** Commands that wait for the running command to exit. */
-export const queued = signal<readonly string[]>([]);
+export const queuedCommands = signal<readonly string[]>([]);
 export const commandHistory = storedList(sessionStorage, 'kubelab-commands');
 
 let isStarting = false;
@@ -53,23 +53,23 @@ export function runCommand(line: string): void {
   showPane('Terminal');
   addToHistory(line);
   if (line === 'clear') clearTranscript();
-  else if (queued.value.length >= queuedMax)
-    workbenchError.value = `${queuedMax} commands are already queued.`;
+  else if (queuedCommands.value.length >= queueLengthMax)
+    workbenchError.value = `${queueLengthMax} commands are already queued.`;
   else {
-    queued.value = [...queued.value, line];
+    queuedCommands.value = [...queuedCommands.value, line];
     showErrorOnFailure(startNext());
   }
 }
 
 async function startNext(): Promise<void> {
-  const [line, ...remainingCommands] = queued.value;
+  const [line, ...remainingCommands] = queuedCommands.value;
   if (line === undefined || isStarting) return;
   if (runningCommand.value !== undefined) {
     if (isAtPrompt(runningCommand.value)) endInput();
     else if (runsUntilInterrupted(runningCommand.value.line)) await getCluster().interrupt(runningCommand.value.id);
     return;
   }
-  queued.value = remainingCommands;
+  queuedCommands.value = remainingCommands;
   isStarting = true;
   try {
     await getCluster().run(line);
@@ -80,7 +80,7 @@ async function startNext(): Promise<void> {
 }
 
 export function interrupt(): void {
-  queued.value = [];
+  queuedCommands.value = [];
   if (runningCommand.value !== undefined) showErrorOnFailure(getCluster().interrupt(runningCommand.value.id));
 }
 

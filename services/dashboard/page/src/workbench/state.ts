@@ -19,7 +19,7 @@ type Pane = (typeof panes)[number];
 const storedPane = storedList(sessionStorage, 'kubelab-pane');
 
 /** The pane that is open below the view. */
-export const pane = computed(() => panes.find((name) => name === storedPane.value[0]));
+export const openPane = computed(() => panes.find((name) => name === storedPane.value[0]));
 
 export function showPane(name: Pane | undefined): void {
   storedPane.value = name === undefined ? [] : [name];

@@ -6,13 +6,13 @@ import { injectFault } from '../live/chaos/chaos.js';
 import { nextMessage } from '../live/next-message.js';
 import type { MessageFilter, PendingMessage } from '../tab/contract.js';
 import { onRewind } from '../tab/tab.js';
-import { showErrorOnFailure, getCluster, isPaused, pane, showPane } from './state.js';
+import { showErrorOnFailure, getCluster, isPaused, openPane, showPane } from './state.js';
 
 const steppedMessagesMax = 30;
 
 export const messageFilter = signal<MessageFilter>('election');
 /** The messages that were stepped through since the pause began, latest first. */
-export const passed = signal<readonly { readonly message: PendingMessage; readonly isDropped: boolean }[]>(
+export const steppedMessages = signal<readonly { readonly message: PendingMessage; readonly isDropped: boolean }[]>(
   [],
 );
 export const isStepping = signal(false);
@@ -23,7 +23,7 @@ export function trackNextMessage(): () => void {
     if (isPaused.value) showErrorOnFailure(refreshNextMessage(messageFilter.value));
     else {
       nextMessage.value = undefined;
-      passed.value = [];
+      steppedMessages.value = [];
     }
   });
 }
@@ -32,12 +32,12 @@ async function refreshNextMessage(activeFilter: MessageFilter): Promise<void> {
   const [firstPending] = await getCluster().pending(activeFilter);
   if (isPaused.value) nextMessage.value = firstPending;
   // A shared link can open in the middle of an election, so show the pending message.
-  if (firstPending !== undefined && pane.value === undefined) showPane('Messages');
+  if (firstPending !== undefined && openPane.value === undefined) showPane('Messages');
 }
 
 function recordStepped(messages: readonly PendingMessage[], isDropped: boolean): void {
   const newEntries = messages.map((message) => ({ message, isDropped })).reverse();
-  passed.value = [...newEntries, ...passed.value].slice(0, steppedMessagesMax);
+  steppedMessages.value = [...newEntries, ...steppedMessages.value].slice(0, steppedMessagesMax);
 }
 
 /** Skips `work` while another step runs, so that a key that is held down does not pile up steps. */
@@ -83,5 +83,5 @@ export function stepIntoElection(): void {
 
 onRewind(() => {
   nextMessage.value = undefined;
-  passed.value = [];
+  steppedMessages.value = [];
 });

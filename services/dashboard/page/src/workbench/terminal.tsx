@@ -1,6 +1,6 @@
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { focusPrompt, Prompt } from './prompt.js';
-import { queued, runningCommand, transcript } from './shell.js';
+import { queuedCommands, runningCommand, transcript } from './shell.js';
 import { showErrorOnFailure, getCluster, isPaused } from './state.js';
 
 /** The terminal scrolls to new output only while the user is within this distance of the bottom. */
@@ -21,7 +21,7 @@ export function Terminal() {
   const isAtEnd = useRef(true);
   useLayoutEffect(() => {
     isAtEnd.current = true;
-  }, [transcript.value.at(-1)?.id, queued.value]);
+  }, [transcript.value.at(-1)?.id, queuedCommands.value]);
   useLayoutEffect(() => {
     if (isAtEnd.current) screen.current?.scrollTo({ top: screen.current.scrollHeight });
   });
@@ -65,7 +65,7 @@ export function Terminal() {
             </pre>
           </div>
         ))}
-        {queued.value.map((line, index) => (
+        {queuedCommands.value.map((line, index) => (
           <p class="transcript-line muted" key={index}>
             {line} (queued)
           </p>

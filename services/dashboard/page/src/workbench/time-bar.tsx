@@ -41,15 +41,15 @@ export function TimeBar() {
   });
   return (
     <section class={`time-bar ${isPaused.value ? 'time-bar-paused' : ''}`} aria-label="The cluster's time">
-      <Tool icon={icons.rewind} label="Rewind" shortcut="R" press={dialogOpener('rewind')} />
+      <Tool icon={icons.rewind} label="Rewind" shortcut="R" onClick={dialogOpener('rewind')} />
       <Tool
         icon={isPaused.value ? icons.resume : icons.pause}
         label={isPaused.value ? 'Resume' : 'Pause'}
         class={`time-toggle ${isPaused.value ? 'button-primary' : ''}`}
         shortcut="P"
-        press={toggle}
+        onClick={toggle}
       />
-      <Tool icon={icons.step} label="Next message" shortcut="N" press={stepToNextMessage} />
+      <Tool icon={icons.step} label="Next message" shortcut="N" onClick={stepToNextMessage} />
       <span class="time-label muted" aria-hidden="true">
         Speed
       </span>
@@ -81,10 +81,10 @@ export function TimeBar() {
         label="What is simulated?"
         class="button-quiet"
         shortcut="?"
-        press={dialogOpener('about')}
+        onClick={dialogOpener('about')}
       />
-      <Tool icon={icons.startOver} label="Start over" class="button-quiet" press={dialogOpener('startOver')} />
-      <Tool icon={icons.link} label="Copy a link" shortcut="L" press={dialogOpener('link')} />
+      <Tool icon={icons.startOver} label="Start over" class="button-quiet" onClick={dialogOpener('startOver')} />
+      <Tool icon={icons.link} label="Copy a link" shortcut="L" onClick={dialogOpener('link')} />
     </section>
   );
 }
@@ -94,7 +94,7 @@ function Tool(props: {
   readonly label: string;
   readonly shortcut?: string;
   readonly class?: string;
-  readonly press: () => void;
+  readonly onClick: () => void;
 }) {
   const { label, shortcut } = props;
   return (
@@ -104,7 +104,7 @@ function Tool(props: {
       aria-label={label}
       aria-keyshortcuts={shortcut}
       title={shortcut === undefined ? label : `${label} (${shortcut})`}
-      onClick={props.press}
+      onClick={props.onClick}
     >
       <Icon path={props.icon} size={16} />
       <span class="time-label">{label}</span>

@@ -6,7 +6,7 @@ import { registerTools } from '../learn/steps.js';
 import { Dialog, activeDialog } from './dialogs.js';
 import { Dock } from './dock.js';
 import { guideTools } from './guide-tools.js';
-import { followShell, queued, transcript } from './shell.js';
+import { followShell, queuedCommands, transcript } from './shell.js';
 import { showErrorOnFailure, getCluster, workbenchError } from './state.js';
 import { trackNextMessage } from './stepping.js';
 import { TimeBar } from './time-bar.js';
@@ -19,7 +19,7 @@ export default function Workbench() {
   useEffect(followShell, []);
   useEffect(trackNextMessage, []);
   useEffect(() => registerTools(guideTools), []);
-  useEffect(() => showErrorOnFailure(rejoin()), []);
+  useEffect(() => showErrorOnFailure(resumeAfterReload()), []);
   return (
     <>
       <div class="workbench-top">
@@ -33,14 +33,14 @@ export default function Workbench() {
 }
 
 /** Continues a lab, or the start of an exercise, that was in progress before a reload. */
-async function rejoin(): Promise<void> {
+async function resumeAfterReload(): Promise<void> {
   for (const { method, head: params } of await getCluster().openStreams()) {
     if (method === 'scenario.run' && 'lab' in params) {
       const { rejoinLab } = await import('../learn/lab-run.js');
       await rejoinLab(String(params.lab), { stepwise: 'step' in params && params.step === true });
     } else if (method === 'exercise.start' && 'name' in params) {
-      const { perform } = await import('../learn/exercises.js');
-      void perform('start', String(params.name));
+      const { runExerciseAction } = await import('../learn/exercises.js');
+      void runExerciseAction('start', String(params.name));
     }
   }
 }
@@ -71,6 +71,6 @@ function Banner({ text, dismiss }: { readonly text: string; readonly dismiss: ()
 
 onRewind(() => {
   transcript.value = [];
-  queued.value = [];
+  queuedCommands.value = [];
   activeDialog.value = undefined;
 });

@@ -4,7 +4,7 @@ import { DamagedDocumentError, DiskError, decodeDocument, encodeDocument, type W
 import { propertiesOf } from '@kubelab/world/helpers';
 import { lostDataRemedy, UnusableDataError } from '../../backup/contract.js';
 
-const recordName = 'member.json';
+const recordFileName = 'member.json';
 const recordFormat = 1;
 
 /**
@@ -43,7 +43,7 @@ export async function claimDataDirectory(
   directory: string,
   member: MemberRecord,
 ): Promise<MemberRecord> {
-  const path = `${directory}/${recordName}`;
+  const path = `${directory}/${recordFileName}`;
   try {
     await world.disk.makeDirectory(directory, { private: true });
     const existingRecord = (await world.disk.exists(path))
@@ -69,7 +69,7 @@ export async function claimDataDirectory(
 
 /** The record of the folder's owner; undefined for a new folder. */
 export async function readMemberRecord(world: World, directory: string): Promise<MemberRecord | undefined> {
-  const path = `${directory}/${recordName}`;
+  const path = `${directory}/${recordFileName}`;
   try {
     return (await world.disk.exists(path))
       ? parseMemberRecord(path, await world.disk.readFile(path))

@@ -49,7 +49,7 @@ export interface ClusterView {
 }
 
 /** Requests that members send to the leader on behalf of their clients. All reject with StoreError. */
-export interface PeerCalls {
+export interface LeaderRpcs {
   enqueue(entry: Uint8Array): Promise<AppliedEntry>;
   leaseKeepAlive(id: LeaseId): Promise<LeaseTtl>;
   leaseTimeToLive(id: LeaseId): Promise<LeaseTtl>;
@@ -65,10 +65,10 @@ const peerMethods = {
 } as const;
 
 /**
- * Serves the `PeerCalls` on the member's RPC port. `leader` rejects them while this member does not lead. New
+ * Serves the `LeaderRpcs` on the member's RPC port. `leader` rejects them while this member does not lead. New
  * members may request the member list from any member.
  */
-export function peerService(leader: PeerCalls, getClusterView: () => Promise<ClusterView>): WireService {
+export function peerService(leader: LeaderRpcs, getClusterView: () => Promise<ClusterView>): WireService {
   const withWireErrors =
     (handle: (request: Message) => Promise<Message>) =>
     async (request: Message): Promise<Message> => {
@@ -110,7 +110,7 @@ interface PeerConnection {
 }
 
 /** Connections to other members, for requests to the leader. They are opened on first use. */
-export class PeerLinks {
+export class PeerClients {
   readonly #context: WireContext;
   readonly #tls: TlsMaterial;
   readonly #connections = new Map<MemberId, PeerConnection>();
@@ -142,7 +142,7 @@ export class PeerLinks {
     return this.#peers.get(id)?.name;
   }
 
-  clientFor(to: MemberId, deadlineMs: number): PeerCalls {
+  clientFor(to: MemberId, deadlineMs: number): LeaderRpcs {
     const callPeer = (name: string, message: Message) => this.#call(to, name, message, deadlineMs);
     const leaseIdMessage = (id: LeaseId) => ({
       head: null,
@@ -252,7 +252,7 @@ function encodeAppliedEntry({ index, revision, txn }: AppliedEntry): Message {
 }
 
 function decodeAppliedEntry({ head, payload }: Message): AppliedEntry {
-  const [index, revision] = readNumbers(head);
+  const [index, revision] = readNumberPair(head);
   if (payload.byteLength === 0) return { index, revision };
   const { succeeded, responses } = decodeTxnResponse(payload);
   return { index, revision, txn: { succeeded, responses } };
@@ -263,11 +263,11 @@ function encodeLeaseTtl({ ttl, grantedTtl }: LeaseTtl): Message {
 }
 
 function decodeLeaseTtl({ head }: Message): LeaseTtl {
-  const [ttl, grantedTtl] = readNumbers(head);
+  const [ttl, grantedTtl] = readNumberPair(head);
   return { ttl, grantedTtl };
 }
 
-function readNumbers(head: unknown): [number, number] {
+function readNumberPair(head: unknown): [number, number] {
   if (Array.isArray(head)) {
     const [first, second]: unknown[] = head;
     if (typeof first === 'number' && typeof second === 'number') return [first, second];

@@ -34,7 +34,7 @@ export interface SnapshotTransfer extends SnapshotOffer {
 export interface SnapshotSink {
   /** The number of bytes received in earlier attempts. The sender resumes at this offset. */
   readonly offset: number;
-  write(piece: Uint8Array): Promise<void>;
+  write(chunk: Uint8Array): Promise<void>;
   /** Call it when everything has arrived. Resolves when the snapshot is installed, or if it is not needed. */
   finish(): Promise<void>;
   /** Call it when the transfer was interrupted. */
@@ -65,11 +65,11 @@ export interface RaftTransport {
    * It may be called repeatedly.
    */
   onRefused(listener: (member: MemberId) => void): void;
-  /** `pieces` returns the file's content from an offset on. */
+  /** `readChunks` returns the file's content from an offset on. */
   sendSnapshot(
     to: MemberId,
     transfer: SnapshotTransfer,
-    pieces: (offset: number) => AsyncIterable<Uint8Array>,
+    readChunks: (offset: number) => AsyncIterable<Uint8Array>,
   ): Promise<void>;
   close(): Promise<void>;
 }
@@ -129,7 +129,7 @@ export function createRaftTransport(
       else connection.client.sendDatagram(messageMethod, toWire(encodeMessage(message)));
     },
     onRefused: (listener) => void refusalListeners.add(listener),
-    sendSnapshot: async (to, { term, index, bytes, checksum }, pieces) => {
+    sendSnapshot: async (to, { term, index, bytes, checksum }, readChunks) => {
       const client = connections.get(to)?.client;
       if (client === undefined) throw new WireError('notFound', `the address of member ${to} is not known`);
       const head = { from: id, term, index, bytes, checksum };
@@ -138,7 +138,7 @@ export function createRaftTransport(
         { head, payload: noBytes },
         { deadlineMs: snapshotDeadlineMs },
       );
-      await sendPieces(stream, pieces);
+      await sendPieces(stream, readChunks);
     },
     close: async () => {
       await Promise.all([...connections.keys()].map(disconnect));
@@ -152,13 +152,13 @@ export function createRaftTransport(
  */
 async function sendPieces(
   stream: WireStream,
-  pieces: (offset: number) => AsyncIterable<Uint8Array>,
+  readChunks: (offset: number) => AsyncIterable<Uint8Array>,
 ): Promise<void> {
   let hasStarted = false;
   for await (const { head } of stream) {
     if (hasStarted) continue;
     hasStarted = true;
-    for await (const payload of pieces(readUnsignedInt(head, 'offset'))) {
+    for await (const payload of readChunks(readUnsignedInt(head, 'offset'))) {
       await stream.writable();
       if (!stream.send({ head: null, payload })) break;
     }

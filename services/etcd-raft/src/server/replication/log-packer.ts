@@ -13,7 +13,7 @@ const blockBytesMin = 128 * 1024;
 /** Limits the pause of the Raft loop to a few milliseconds. */
 const blockBytesMax = 512 * 1024;
 /** A larger log stays uncompressed, because compressed blocks count towards the limit of V8's heap. */
-const packedLogBytesMax = 64 * 2 ** 20;
+const compressibleBytesMax = 64 * 2 ** 20;
 
 /**
  * Saves memory by compressing applied Raft log entries while the load is light. Only a lagging follower reads
@@ -25,27 +25,27 @@ export class LogCompressor {
   readonly #log: RaftLog;
   /** The last entry that was read from the WAL. */
   readonly #recoveredIndex: number;
-  #previous: { readonly atMs: number; readonly bytes: number; readonly applied: number };
+  #previousCheck: { readonly atMs: number; readonly bytes: number; readonly applied: number };
 
   constructor(clock: Pick<Clock, 'monotonicMs'>, log: RaftLog) {
     this.#clock = clock;
     this.#log = log;
     this.#recoveredIndex = log.lastIndex;
-    this.#previous = { atMs: clock.monotonicMs(), bytes: log.bytes, applied: log.applied };
+    this.#previousCheck = { atMs: clock.monotonicMs(), bytes: log.bytes, applied: log.applied };
   }
 
   /** Compresses at most one block of entries that were already applied at the previous check. */
   maybeCompress(): void {
     const log = this.#log;
-    const previous = this.#previous;
+    const previousCheck = this.#previousCheck;
     const atMs = this.#clock.monotonicMs();
-    if (atMs - previous.atMs < checkIntervalMs) return;
-    this.#previous = { atMs, bytes: log.bytes, applied: log.applied };
-    if (Math.abs(log.bytes - previous.bytes) > busyThresholdBytes || log.bytes > packedLogBytesMax) return;
+    if (atMs - previousCheck.atMs < checkIntervalMs) return;
+    this.#previousCheck = { atMs, bytes: log.bytes, applied: log.applied };
+    if (Math.abs(log.bytes - previousCheck.bytes) > busyThresholdBytes || log.bytes > compressibleBytesMax) return;
     // Compress entries recovered from the WAL even in small blocks, because a single such entry keeps a whole
     // 16 MiB segment in memory.
-    const bytesMin = log.packedIndex < this.#recoveredIndex ? 0 : blockBytesMin;
-    const bounds = { through: previous.applied, bytesMin, bytesMax: blockBytesMax };
-    log.pack(bounds, (parts) => new PackedBytes(Buffer.concat(parts)));
+    const bytesMin = log.compressedIndex < this.#recoveredIndex ? 0 : blockBytesMin;
+    const bounds = { through: previousCheck.applied, bytesMin, bytesMax: blockBytesMax };
+    log.compress(bounds, (parts) => new PackedBytes(Buffer.concat(parts)));
   }
 }

@@ -18,10 +18,10 @@ interface Read {
 export class PendingReads {
   readonly #world: World;
   readonly #raft: Raft;
-  #queued: Read[] = [];
+  #queuedReads: Read[] = [];
   #context: number;
   /** Requested barriers, by context. `#confirmedBarriers` has those whose index is known but not yet applied here. */
-  readonly #pending = new Map<number, { readonly reads: Read[]; readonly requestedAtMs: number }>();
+  readonly #requestedBarriers = new Map<number, { readonly reads: Read[]; readonly requestedAtMs: number }>();
   #confirmedBarriers: { readonly index: number; readonly reads: Read[] }[] = [];
   #size = 0;
 
@@ -37,23 +37,23 @@ export class PendingReads {
     if (this.#size >= readsMax)
       return Promise.reject(new RaftUnavailableError('tooManyProposals', 'too many reads wait'));
     this.#size += 1;
-    return new Promise((resolve, reject) => void this.#queued.push({ resolve, reject }));
+    return new Promise((resolve, reject) => void this.#queuedReads.push({ resolve, reject }));
   }
 
   /** Requests a barrier for the queued reads. */
   requestReadIndex(): void {
-    if (this.#queued.length === 0) return;
+    if (this.#queuedReads.length === 0) return;
     this.#context += 1;
-    const reads = this.#queued;
-    this.#queued = [];
-    this.#pending.set(this.#context, { reads, requestedAtMs: this.#world.clock.monotonicMs() });
+    const reads = this.#queuedReads;
+    this.#queuedReads = [];
+    this.#requestedBarriers.set(this.#context, { reads, requestedAtMs: this.#world.clock.monotonicMs() });
     this.#raft.readIndex(this.#context);
   }
 
   /** When retry() should be called next; infinity if no barrier is pending. */
   get retryAtMs(): number {
     // The map is in the order of the requests.
-    for (const { requestedAtMs } of this.#pending.values()) return requestedAtMs + retryMs;
+    for (const { requestedAtMs } of this.#requestedBarriers.values()) return requestedAtMs + retryMs;
     return Number.POSITIVE_INFINITY;
   }
 
@@ -62,22 +62,22 @@ export class PendingReads {
    * leadership, or a message was lost.
    */
   retry(): void {
-    if (this.#pending.size === 0) return;
+    if (this.#requestedBarriers.size === 0) return;
     const nowMs = this.#world.clock.monotonicMs();
-    for (const [context, { reads, requestedAtMs }] of this.#pending) {
+    for (const [context, { reads, requestedAtMs }] of this.#requestedBarriers) {
       if (nowMs - requestedAtMs < retryMs) continue;
-      this.#pending.delete(context);
+      this.#requestedBarriers.delete(context);
       if (this.#raft.leader === undefined)
         this.#reject(reads, new RaftUnavailableError('noLeader', 'no leader confirmed the read'));
-      else this.#queued.unshift(...reads);
+      else this.#queuedReads.unshift(...reads);
     }
   }
 
   confirmed(context: number, index: number): void {
-    const pending = this.#pending.get(context);
-    if (pending === undefined) return;
-    this.#pending.delete(context);
-    this.#confirmedBarriers.push({ index, reads: pending.reads });
+    const barrier = this.#requestedBarriers.get(context);
+    if (barrier === undefined) return;
+    this.#requestedBarriers.delete(context);
+    this.#confirmedBarriers.push({ index, reads: barrier.reads });
   }
 
   /** Resolves the reads whose index has been applied. */
@@ -96,10 +96,10 @@ export class PendingReads {
   }
 
   rejectAll(reason: RaftUnavailableError): void {
-    this.#reject(this.#queued, reason);
-    for (const { reads } of [...this.#pending.values(), ...this.#confirmedBarriers]) this.#reject(reads, reason);
-    this.#queued = [];
-    this.#pending.clear();
+    this.#reject(this.#queuedReads, reason);
+    for (const { reads } of [...this.#requestedBarriers.values(), ...this.#confirmedBarriers]) this.#reject(reads, reason);
+    this.#queuedReads = [];
+    this.#requestedBarriers.clear();
     this.#confirmedBarriers = [];
   }
 

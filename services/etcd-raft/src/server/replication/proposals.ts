@@ -26,7 +26,7 @@ interface Proposal extends Waiter {
 export class Proposals {
   readonly #raft: Raft;
   readonly #timer: CommitTimer;
-  #queued: Proposal[] = [];
+  #queuedProposals: Proposal[] = [];
   #queuedBytes = 0;
   /** Appended but not applied, by index. `term` shows whether the applied entry is the proposed one. */
   readonly #appendedProposals = new Map<number, Waiter & { readonly term: number; readonly appendedAtMs: number }>();
@@ -57,14 +57,14 @@ export class Proposals {
   add(data: Uint8Array): Promise<unknown> {
     const error = this.checkCanPropose();
     if (error !== undefined) return Promise.reject(error);
-    if (this.#queued.length + this.#appendedProposals.size >= proposalsMax)
+    if (this.#queuedProposals.length + this.#appendedProposals.size >= proposalsMax)
       return Promise.reject(
         new RaftUnavailableError('tooManyProposals', `more than ${proposalsMax} proposals wait`),
       );
     if (this.#queuedBytes > 0 && this.#queuedBytes + data.byteLength > queuedBytesMax)
       return Promise.reject(backlogFullError());
     this.#queuedBytes += data.byteLength;
-    return new Promise((resolve, reject) => void this.#queued.push({ data, resolve, reject }));
+    return new Promise((resolve, reject) => void this.#queuedProposals.push({ data, resolve, reject }));
   }
 
   /** Throws InvalidMembershipChangeError. */
@@ -98,9 +98,9 @@ export class Proposals {
 
   /** Appends the queued proposals to the log. */
   flush(): void {
-    if (this.#queued.length === 0) return;
-    const proposals = this.#queued;
-    this.#queued = [];
+    if (this.#queuedProposals.length === 0) return;
+    const proposals = this.#queuedProposals;
+    this.#queuedProposals = [];
     this.#queuedBytes = 0;
     const outcome = this.#raft.append(proposals.map((proposal) => proposal.data));
     if (typeof outcome === 'string') {
@@ -148,10 +148,10 @@ export class Proposals {
   }
 
   rejectAll(reason: RaftUnavailableError): void {
-    for (const waiter of [...this.#queued, ...this.#appendedProposals.values()]) waiter.reject(reason);
+    for (const waiter of [...this.#queuedProposals, ...this.#appendedProposals.values()]) waiter.reject(reason);
     this.#pendingJointChange?.waiter.reject(reason);
     this.#pendingJointChange = undefined;
-    this.#queued = [];
+    this.#queuedProposals = [];
     this.#queuedBytes = 0;
     this.#appendedProposals.clear();
   }

@@ -8,7 +8,7 @@ const fsyncBuckets = [0.001, 0.002, 0.004, 0.008, 0.016, 0.032, 0.064, 0.128, 0.
  * Metrics of a member under etcd's names (https://etcd.io/docs/v3.5/metrics/). Those that
  * etcd lacks start with kubelab_.
  */
-export function raftMetrics(metrics: Metrics, node: Pick<RaftNode, 'status' | 'onStatusChange'>): void {
+export function registerRaftMetrics(metrics: Metrics, node: Pick<RaftNode, 'status' | 'onStatusChange'>): void {
   const addGauge = (name: string, help: string) => metrics.gauge(name, help);
   const addCounter = (name: string, help: string) => metrics.counter(name, help);
   const hasLeader = addGauge('etcd_server_has_leader', '1 if this member knows a leader.');

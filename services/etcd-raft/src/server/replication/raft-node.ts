@@ -26,7 +26,7 @@ import { Proposals } from './proposals.js';
 import { RaftClock, type RaftClockOptions } from './raft-clock.js';
 import { createCommitTimer, createFsyncRecorder } from './raft-metrics.js';
 import { RaftSpans } from './raft-spans.js';
-import { type Bootstrap, type Recovered, recover } from './recovery.js';
+import { type Bootstrap, type RecoveredState, recover } from './recovery.js';
 import { type CompactionOptions, Snapshots } from './snapshots.js';
 import { SpareFollowers } from './spare-followers.js';
 import { ticksOf } from './ticks.js';
@@ -121,7 +121,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
   readonly #reads: PendingReads;
   readonly #transfer: PendingTransfer;
   readonly #snapshots: Snapshots;
-  readonly #packer: LogCompressor;
+  readonly #compressor: LogCompressor;
   readonly #spans: RaftSpans;
   readonly #electionSteps: ElectionSteps;
   /** Sends the core's messages to `#spares`. May delay messages that only report a commit index. */
@@ -139,7 +139,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
   constructor(
     world: World,
     options: RaftNodeOptions,
-    dependencies: { readonly recovered: Recovered; readonly wal: Wal; readonly snapshots: SnapshotStore },
+    dependencies: { readonly recovered: RecoveredState; readonly wal: Wal; readonly snapshots: SnapshotStore },
   ) {
     const { recovered, wal, snapshots } = dependencies;
     const { log } = options.telemetry;
@@ -158,7 +158,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
     this.#clock = new RaftClock(world, this.#raft, this.#clockOptions(), () => this.#onWake());
     this.#reads = new PendingReads(world, this.#raft);
     this.#transfer = new PendingTransfer(world, this.#raft);
-    this.#packer = new LogCompressor(world.clock, this.#raft.log);
+    this.#compressor = new LogCompressor(world.clock, this.#raft.log);
     this.#spans = new RaftSpans(options.telemetry.tracer, world);
     const { telemetry, nameOf = String } = options;
     const electionTimeoutMs = () => this.#timeouts.electionTimeoutMs;
@@ -333,7 +333,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
       if (!this.#raft.hasReady(isFree)) break;
       this.#handleReady(this.#raft.takeReady(isFree));
     }
-    this.#packer.maybeCompress();
+    this.#compressor.maybeCompress();
     this.#notifyAndSleep();
   }
 
@@ -454,7 +454,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
   }
 }
 
-function createRaft(world: World, options: RaftNodeOptions, { hardState, log, configuration }: Recovered): Raft {
+function createRaft(world: World, options: RaftNodeOptions, { hardState, log, configuration }: RecoveredState): Raft {
   const { id, leaseReads, learnerReadyEntries } = options;
   const { tickMs, electionTicks, heartbeatTicks } = ticksOf(options);
   return new Raft(

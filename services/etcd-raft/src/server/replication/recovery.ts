@@ -20,7 +20,7 @@ export interface Bootstrap {
 const bootstrapIndex = 1;
 const bootstrapTerm = 0;
 
-export interface Recovered {
+export interface RecoveredState {
   readonly hardState: HardState;
   readonly log: RaftLog;
   readonly configuration: Configuration;
@@ -38,7 +38,7 @@ export async function recover(dependencies: {
   readonly stateMachine: StateMachine;
   readonly bootstrap: Bootstrap | undefined;
   readonly log: Logger;
-}): Promise<Recovered> {
+}): Promise<RecoveredState> {
   const { wal, contents, snapshots, stateMachine, bootstrap } = dependencies;
   const isWalEmpty = contents.entries.length === 0 && contents.snapshot === undefined;
   const { state, newestSnapshot } = await loadNewestState(stateMachine, snapshots);
@@ -71,14 +71,14 @@ export async function recover(dependencies: {
   // snapshot, or has another entry at its index.
   if (newestSnapshot === undefined || newestSnapshot.metadata.index < baseState.index)
     await snapshots.write(metadata, stateMachine.snapshot());
-  return resetTo(wal, contents.hardState, metadata);
+  return resetLogToSnapshot(wal, contents.hardState, metadata);
 }
 
 function logBaseIndex({ entries, snapshot }: WalContents): number {
   return Math.max((entries[0]?.index ?? 1) - 1, snapshot?.index ?? 0);
 }
 
-function emptyLog(hardState: HardState): Omit<Recovered, 'configuration'> {
+function emptyLog(hardState: HardState): Omit<RecoveredState, 'configuration'> {
   return { hardState, log: new RaftLog({ index: 0, term: 0 }, [], 0) };
 }
 
@@ -121,7 +121,7 @@ function applyBootstrap(stateMachine: StateMachine, { configuration, context }: 
 function recoverWholeLog(
   { hardState, entries }: WalContents,
   { index, configuration }: SnapshotMetadata,
-): Recovered {
+): RecoveredState {
   const [firstEntry, ...laterEntries] = entries;
   const base = firstEntry === undefined ? { index: 0, term: 0 } : { index: firstEntry.index, term: firstEntry.term };
   return { hardState, log: new RaftLog(base, laterEntries, hardState.commit, index), configuration };
@@ -133,7 +133,7 @@ function logAfterSnapshot({ hardState, entries }: WalContents, { index, term }: 
 }
 
 /** Restarts the log after a snapshot, and adopts the term of the snapshot's last entry if it is newer. */
-export async function resetTo(wal: Wal, previousState: HardState, metadata: SnapshotMetadata): Promise<Recovered> {
+export async function resetLogToSnapshot(wal: Wal, previousState: HardState, metadata: SnapshotMetadata): Promise<RecoveredState> {
   const { index, term, configuration } = metadata;
   const votedFor = term > previousState.term ? undefined : previousState.votedFor;
   const hardState = { term: Math.max(previousState.term, term), votedFor, commit: index };

@@ -6,7 +6,7 @@ import type { SnapshotMetadata } from '../../raft/types.js';
 import type { IncomingSnapshot, SnapshotFile, SnapshotStore } from '../../wal/snapshot-file.js';
 import type { Wal } from '../../wal/wal.js';
 import type { RaftTransport, SnapshotSink, SnapshotTransfer } from '../peers/raft-transport.js';
-import { resetTo } from './recovery.js';
+import { resetLogToSnapshot } from './recovery.js';
 
 export interface CompactionOptions {
   /** Minimum of applied entries between two snapshots. Snapshots of a large state are rarer. */
@@ -39,7 +39,7 @@ interface Dependencies {
 }
 
 /** Compaction shrinks the log to at most this fraction of its size limit. */
-const retainedShare = 0.5;
+const retainedRatio = 0.5;
 /**
  * The log must grow by this fraction of the newest snapshot's size before another snapshot is taken. The cost
  * of snapshots is then proportional to the data written, however large the state is (dissertation, 5.1.2).
@@ -50,7 +50,7 @@ const growthRatio = 0.25;
  * Size limit of the log, as a fraction of the newest snapshot's size. It is chosen so that a compaction at
  * this limit frees about `growthRatio` of that size.
  */
-const logSizeRatio = growthRatio / (1 - retainedShare);
+const logSizeRatio = growthRatio / (1 - retainedRatio);
 const smallSnapshotBytes = 4 << 20;
 
 /**
@@ -85,7 +85,7 @@ export class Snapshots {
     const last = durable === undefined ? log.applied : Math.min(log.applied, durable.index);
     const upTo = Math.min(
       last - 1,
-      Math.max(last - options.snapshotKeepEntries, log.compactionIndexFor(this.#logBytesMax * retainedShare)),
+      Math.max(last - options.snapshotKeepEntries, log.compactionIndexFor(this.#logBytesMax * retainedRatio)),
     );
     if (upTo <= log.snapshot.index) return;
     // After a restart the newest snapshot is often recent enough, because the log was
@@ -159,7 +159,7 @@ export class Snapshots {
         const { metadata, bytes, checksum } = file;
         log.info({ to, index: metadata.index, bytes }, 'sending a snapshot');
         const transfer = { from: raft.id, term, index: metadata.index, bytes, checksum };
-        await transport.sendSnapshot(to, transfer, (offset) => store.pieces(file, offset));
+        await transport.sendSnapshot(to, transfer, (offset) => store.readRaw(file, offset));
         index = metadata.index;
       } catch (error) {
         log.warn({ to, error }, 'a snapshot was not received; it is sent again');
@@ -206,10 +206,10 @@ export class Snapshots {
     };
     return {
       offset: incomingSnapshot.offset,
-      write: (piece) => {
+      write: (chunk) => {
         // During the transfer the leader may send nothing else, so each chunk resets the election timer.
         recordLeaderContact();
-        return incomingSnapshot.write(piece);
+        return incomingSnapshot.write(chunk);
       },
       abort: async () => {
         end();
@@ -237,9 +237,9 @@ export class Snapshots {
     await withDisk(async () => {
       if (metadata.index <= raft.log.commit) return;
       raft.beginRestore();
-      await resetTo(wal, raft.hardState, metadata);
+      await resetLogToSnapshot(wal, raft.hardState, metadata);
       await stateMachine.restore(store.chunks(file));
-      raft.restored(metadata);
+      raft.finishRestore(metadata);
       stateMachine.finishBatch(metadata.index);
       log.info({ index: metadata.index, bytes: file.bytes }, 'restored from a snapshot');
     });

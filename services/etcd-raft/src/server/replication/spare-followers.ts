@@ -48,7 +48,7 @@ export class SpareFollowers {
       this.#timer ??= this.#world.timers.setTimeout(() => this.#flush(), holdMs);
       return;
     }
-    if (heldMessages !== undefined) this.#release(message.to, heldMessages);
+    if (heldMessages !== undefined) this.#sendHeldMessages(message.to, heldMessages);
     this.#transport.send(message);
   }
 
@@ -66,10 +66,10 @@ export class SpareFollowers {
 
   #flush(): void {
     this.#timer = undefined;
-    for (const [member, heldMessages] of this.#heldMessages) this.#release(member, heldMessages);
+    for (const [member, heldMessages] of this.#heldMessages) this.#sendHeldMessages(member, heldMessages);
   }
 
-  #release(member: MemberId, heldMessages: readonly HeldMessage[]): void {
+  #sendHeldMessages(member: MemberId, heldMessages: readonly HeldMessage[]): void {
     this.#heldMessages.delete(member);
     for (const message of heldMessages) this.#transport.send(message);
   }

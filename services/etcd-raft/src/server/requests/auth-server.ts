@@ -43,7 +43,7 @@ export function createAuthServer(dependencies: ServerDependencies, hasher: Passw
       submitChange({ type: 'roleGrantPermission', role, permission }, caller),
     roleRevokePermission: (role, range, caller) =>
       submitChange({ type: 'roleRevokePermission', role, ...range }, caller),
-    ...readMethods(dependencies),
+    ...createReadHandlers(dependencies),
   };
 }
 
@@ -53,7 +53,7 @@ async function authorizeAdmin(dependencies: ServerDependencies, caller: Caller):
   throwIf(dependencies.state.auth.checkAdmin(authenticateCaller(dependencies, caller)));
 }
 
-function readMethods(
+function createReadHandlers(
   dependencies: ServerDependencies,
 ): Pick<AuthServer, 'status' | 'userGet' | 'userList' | 'roleGet' | 'roleList'> {
   const { auth } = dependencies.state;
@@ -82,13 +82,13 @@ function readMethods(
     },
     roleGet: async (name, caller) => {
       await authorize(caller, (user) => auth.user(user)?.roles.includes(name) === true);
-      const role = auth.role(name);
+      const role = auth.getRole(name);
       if (role === undefined) throw storeError('roleNotFound');
       return { header: dependencies.header(), permissions: role.permissions };
     },
     roleList: async (caller) => {
       await authorize(caller);
-      return { header: dependencies.header(), roles: auth.roles() };
+      return { header: dependencies.header(), roles: auth.roleNames() };
     },
   };
 }

@@ -1,6 +1,6 @@
 import { StoreError } from '@kubelab/store';
 import type { Timer } from '@kubelab/world';
-import { periodMs } from '@kubelab/world/duration';
+import { parsePeriodMs } from '@kubelab/world/duration';
 import { forwardInternal, type ServerDependencies } from './dependencies.js';
 
 /** Like etcd's --auto-compaction-mode and --auto-compaction-retention. */
@@ -87,7 +87,7 @@ export function parseAutoCompaction(mode: string, retention: string): AutoCompac
       throw new Error(`--auto-compaction-retention is a number of revisions, not '${retention}'`);
     return { mode, retention: Number(retention) };
   }
-  const retentionMs = /^\d+$/.test(retention) ? Number(retention) * hourMs : periodMs(retention);
+  const retentionMs = /^\d+$/.test(retention) ? Number(retention) * hourMs : parsePeriodMs(retention);
   if (retentionMs === undefined)
     throw new Error(`--auto-compaction-retention is a time such as 1h or 30m, not '${retention}'`);
   return retentionMs === 0 ? { mode: 'off' } : { mode, retentionMs };

@@ -19,7 +19,7 @@ import type { PasswordHasher } from '../../state/passwords.adapter.js';
 import { checkLeaseKeys, checkTxnPermissions, isReadOnly, isSerializable } from '../../state/permit.js';
 import { readTxn, type StoreState } from '../../state/state-machine.js';
 import { Tokens } from '../../state/tokens.js';
-import type { AppliedEntry, PeerCalls, PeerLinks } from '../peers/peers.js';
+import type { AppliedEntry, LeaderRpcs, PeerClients } from '../peers/peers.js';
 import { createAuthServer } from './auth-server.js';
 import { type AutoCompaction, AutoCompactor } from './auto-compaction.js';
 import { createClusterServer } from './cluster-server.js';
@@ -41,7 +41,7 @@ import { createMaintenanceApi, Quota } from './maintenance.js';
 /** Size of a lease in the quota, as in etcd. */
 const leaseBytes = 64;
 const publishRetryMs = 500;
-const packEveryMs = 1_000;
+const compressEveryMs = 1_000;
 /** etcd waits for 5 s plus twice the election timeout. */
 const requestTimeoutBaseMs = 5_000;
 
@@ -52,7 +52,7 @@ export interface EtcdServerOptions extends ClusterIdentity {
   readonly clientUrls: readonly string[];
   readonly node: RaftNode;
   readonly state: StoreState;
-  readonly peerClients: PeerLinks;
+  readonly peerClients: PeerClients;
   /** Returns a response header with the current term. `revision` defaults to the store's. */
   readonly header: ServerDependencies['header'];
   readonly hasher: PasswordHasher;
@@ -68,7 +68,7 @@ export interface RunningEtcdServer {
   readonly server: EtcdServer;
   readonly quota: Quota;
   /** Handles the requests that followers forward while this member is the leader. */
-  readonly leaderHandlers: PeerCalls;
+  readonly leaderHandlers: LeaderRpcs;
   /** Ends all watches and stops proposing. The caller stops the node and the store. */
   close(): void;
 }
@@ -102,13 +102,13 @@ export function createEtcdServer(options: EtcdServerOptions): RunningEtcdServer 
     tokens,
     header,
   };
-  const publisher = new Publisher(dependencies, options.clientUrls);
+  const publisher = new MemberPublisher(dependencies, options.clientUrls);
   const compactor = new AutoCompactor(dependencies, options.autoCompaction);
   const progressTimer = world.timers.setInterval(
     () => store.watchHub.tick(),
     options.watchProgressNotifyIntervalMs,
   );
-  const packTimer = world.timers.setInterval(() => store.packNext(), packEveryMs);
+  const compressTimer = world.timers.setInterval(() => store.compressNext(), compressEveryMs);
   const quota = new Quota(dependencies, options.quotaBackendBytes);
   const leader = new LeaderMonitor(world, node, electionTimeoutMs);
   const server: EtcdServer = {
@@ -125,7 +125,7 @@ export function createEtcdServer(options: EtcdServerOptions): RunningEtcdServer 
     leaderHandlers: forwarder.leaderHandlers,
     close: () => {
       progressTimer.cancel();
-      packTimer.cancel();
+      compressTimer.cancel();
       leader.close();
       compactor.close();
       publisher.close();
@@ -168,7 +168,7 @@ function createKvApi(
       throwIf(validateTxn(request));
       if (isReadOnly(request)) return runReadOnlyTxn(dependencies, request, caller);
       checkBacklog(dependencies);
-      if (quota.isExceededBy(request, bytes.byteLength)) await quota.refuse();
+      if (quota.isExceededBy(request, bytes.byteLength)) await quota.rejectWithNoSpace();
       const write = () => submit(dependencies, caller, (origin) => encodeTxnEntry(bytes, origin));
       const { revision, txn } = await traced(dependencies, caller, write);
       if (txn === undefined) throw storeError('corrupt', { detail: 'a transaction gave no result' });
@@ -181,7 +181,7 @@ function createKvApi(
         { type: 'compact', revision: Math.max(0, revision) },
         caller,
       );
-      if (physical) await store.physicallyCompacted();
+      if (physical) await store.waitForCompaction();
       return header;
     },
     watch: (request, caller, sink) => {
@@ -251,7 +251,7 @@ function createLeaseApi(
       if (request.ttl > leaseLimits.ttlMax) throw storeError('leaseTtlTooLarge');
       if (request.id < 0n) throw invalidArgument('lease ID is negative');
       checkBacklog(dependencies);
-      if (quota.isExceeded(leaseBytes)) await quota.refuse();
+      if (quota.isExceeded(leaseBytes)) await quota.rejectWithNoSpace();
       const ttl = Math.max(Math.ceil(request.ttl), ttlMinSeconds);
       const id = request.id === 0n ? randomLeaseId(dependencies) : request.id;
       const grantHeader = await submitCommand(dependencies, { type: 'leaseGrant', id, ttl }, caller);
@@ -300,7 +300,7 @@ function randomLeaseId({ world }: ServerDependencies): LeaseId {
  * Publishes this member's name and client addresses to the cluster, and retries until the state
  * contains them (etcd: publishV3).
  */
-class Publisher {
+class MemberPublisher {
   readonly #dependencies: ServerDependencies;
   readonly #clientUrls: readonly string[];
   readonly #ticker: Timer;

@@ -2,7 +2,7 @@ import { type LeaseId, type MemberId, StoreError, storeError } from '@kubelab/st
 import type { Timer, World } from '@kubelab/world';
 import type { MembershipChange, RaftNode, RaftStatus } from '../../contract.js';
 import type { ApplyResult, StoreState } from '../../state/state-machine.js';
-import type { AppliedEntry, LeaseTtl, PeerCalls, PeerLinks } from '../peers/peers.js';
+import type { AppliedEntry, LeaseTtl, LeaderRpcs, PeerClients } from '../peers/peers.js';
 import { isNotLeaderError, storeErrorOf, unavailable } from './raft-errors.js';
 
 /**
@@ -17,9 +17,9 @@ export interface ForwarderOptions {
   readonly world: World;
   readonly node: RaftNode;
   readonly state: StoreState;
-  readonly peerClients: PeerLinks;
+  readonly peerClients: PeerClients;
   /** Lease requests that the leader handles itself. */
-  readonly leases: Pick<PeerCalls, 'leaseKeepAlive' | 'leaseTimeToLive'>;
+  readonly leases: Pick<LeaderRpcs, 'leaseKeepAlive' | 'leaseTimeToLive'>;
   /** As in etcd: 5 s plus twice the election timeout. */
   readonly requestTimeoutMs: number;
   /** How long a request waits for the end of an election. */
@@ -34,7 +34,7 @@ export interface ForwarderOptions {
 export class Forwarder {
   readonly #options: ForwarderOptions;
   /** Requests to this member as the leader: they go to `node` and `leases`. */
-  readonly #localHandlers: PeerCalls;
+  readonly #localHandlers: LeaderRpcs;
   #applyWaiters: { readonly index: number; readonly resolve: () => void }[] = [];
   /** The leader, if it is another member. */
   #remoteLeader: MemberId | undefined;
@@ -52,14 +52,14 @@ export class Forwarder {
       leaseTimeToLive: (id) => leases.leaseTimeToLive(id),
     };
     this.#unsubscribers = [
-      state.onApplied((index) => this.#releaseWaiting(index)),
+      state.onApplied((index) => this.#wakeApplyWaiters(index)),
       node.onStatusChange((status) => this.#updateLeader(status)),
     ];
     this.#updateLeader(node.status());
   }
 
   /** Serves requests from other members, which consider this one the leader. It does not forward them. */
-  get leaderHandlers(): PeerCalls {
+  get leaderHandlers(): LeaderRpcs {
     const withStoreErrors = async <T>(sendRequest: () => Promise<T>): Promise<T> => {
       try {
         return await sendRequest();
@@ -121,7 +121,7 @@ export class Forwarder {
   }
 
   /** Runs the request on the leader, then waits until this member has applied its entry too. */
-  async #runAndWaitForApply(sendRequest: (leader: PeerCalls) => Promise<AppliedEntry>): Promise<AppliedEntry> {
+  async #runAndWaitForApply(sendRequest: (leader: LeaderRpcs) => Promise<AppliedEntry>): Promise<AppliedEntry> {
     const appliedEntry = await this.#runOnLeader(sendRequest);
     if (appliedEntry.index > this.#options.state.appliedIndex) await this.#waitForLocalApply(appliedEntry.index);
     return appliedEntry;
@@ -131,13 +131,13 @@ export class Forwarder {
    * Runs the request on the leader. Retries while there is no leader, or if the leader certainly did not
    * append the entry.
    */
-  async #runOnLeader<T>(sendRequest: (leader: PeerCalls) => Promise<T>): Promise<T> {
+  async #runOnLeader<T>(sendRequest: (leader: LeaderRpcs) => Promise<T>): Promise<T> {
     const { world, node, leaderWaitMs } = this.#options;
     let deadlineAtMs: number | undefined;
     for (;;) {
       const remoteLeader = this.#remoteLeader;
       const outcome =
-        remoteLeader === undefined ? await this.#runHere(sendRequest) : await this.#runRemotely(remoteLeader, sendRequest);
+        remoteLeader === undefined ? await this.#runLocally(sendRequest) : await this.#runRemotely(remoteLeader, sendRequest);
       if (!(outcome instanceof Error)) return outcome.result;
       const nowMs = world.clock.monotonicMs();
       deadlineAtMs ??= nowMs + leaderWaitMs;
@@ -160,7 +160,7 @@ export class Forwarder {
   }
 
   /** Returns the error if a retry is allowed. */
-  async #runHere<T>(sendRequest: (leader: PeerCalls) => Promise<T>): Promise<{ readonly result: T } | StoreError> {
+  async #runLocally<T>(sendRequest: (leader: LeaderRpcs) => Promise<T>): Promise<{ readonly result: T } | StoreError> {
     try {
       return { result: await sendRequest(this.#localHandlers) };
     } catch (error) {
@@ -172,7 +172,7 @@ export class Forwarder {
   /** Returns the error if a retry is allowed. */
   async #runRemotely<T>(
     leader: MemberId,
-    sendRequest: (leader: PeerCalls) => Promise<T>,
+    sendRequest: (leader: LeaderRpcs) => Promise<T>,
   ): Promise<{ readonly result: T } | StoreError> {
     try {
       return { result: await sendRequest(this.#options.peerClients.clientFor(leader, this.#options.requestTimeoutMs)) };
@@ -232,12 +232,12 @@ export class Forwarder {
     });
   }
 
-  #releaseWaiting(index: number): void {
+  #wakeApplyWaiters(index: number): void {
     if (this.#applyWaiters.length === 0) return;
-    const reached = this.#applyWaiters.filter((waiter) => waiter.index <= index);
-    if (reached.length === 0) return;
+    const readyWaiters = this.#applyWaiters.filter((waiter) => waiter.index <= index);
+    if (readyWaiters.length === 0) return;
     this.#applyWaiters = this.#applyWaiters.filter((waiter) => waiter.index > index);
-    for (const { resolve } of reached) resolve();
+    for (const { resolve } of readyWaiters) resolve();
   }
 }
 

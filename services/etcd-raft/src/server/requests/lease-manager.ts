@@ -33,7 +33,7 @@ export class LeaseManager {
   readonly #unsubscribe: () => void;
   #ticker: Timer | undefined;
   /** Set while this member leads, with the term. */
-  #leadership: { readonly term: number; readonly promoted: Promise<boolean> } | undefined;
+  #leadership: { readonly term: number; readonly promotion: Promise<boolean> } | undefined;
   #isClosed = false;
 
   constructor(options: LeaseManagerOptions) {
@@ -48,9 +48,9 @@ export class LeaseManager {
     await this.#untilReady();
     const { lessor, node } = this.#options;
     for (;;) {
-      const renewed = lessor.renew(id, this.#nowMs());
-      if (typeof renewed === 'object') return { ttl: renewed.ttl, grantedTtl: renewed.ttl };
-      if (renewed === 'expired' || renewed === 'notFound') return { ttl: -1, grantedTtl: 0 };
+      const renewal = lessor.renew(id, this.#nowMs());
+      if (typeof renewal === 'object') return { ttl: renewal.ttl, grantedTtl: renewal.ttl };
+      if (renewal === 'expired' || renewal === 'notFound') return { ttl: -1, grantedTtl: 0 };
       // The lease has a checkpoint of its remaining TTL from before this renewal. Clear the checkpoint before
       // responding, or the next leader would expire the lease too early.
       const checkpoints = [{ id, remainingTtl: 0 }];
@@ -78,13 +78,13 @@ export class LeaseManager {
    */
   async #untilReady(): Promise<void> {
     const leadership = this.#leadership;
-    if (leadership !== undefined && (await leadership.promoted) && this.#leadership === leadership) return;
+    if (leadership !== undefined && (await leadership.promotion) && this.#leadership === leadership) return;
     // Propose an empty checkpoint to get the right error: if this member does not lead, enqueue() appends
     // nothing and rejects with the leader's id.
     await this.#options.node.enqueue(
       encodeEntry({ type: 'leaseCheckpoint', checkpoints: [] }, internalOrigin),
     );
-    if (this.#leadership === undefined || !(await this.#leadership.promoted)) throw storeError('noLeader');
+    if (this.#leadership === undefined || !(await this.#leadership.promotion)) throw storeError('noLeader');
   }
 
   #onStatusChange({ role, term }: RaftStatus): void {
@@ -95,7 +95,7 @@ export class LeaseManager {
     }
     if (this.#leadership?.term === term) return;
     this.#demote();
-    this.#leadership = { term, promoted: this.#promote(term) };
+    this.#leadership = { term, promotion: this.#promote(term) };
   }
 
   async #promote(term: number): Promise<boolean> {

@@ -77,7 +77,7 @@ export function createMaintenanceApi(dependencies: ServerDependencies): Maintena
 
 function status(dependencies: ServerDependencies): Awaited<ReturnType<EtcdServer['status']>> {
   const { state, node, name } = dependencies;
-  const raft = node.status();
+  const raftStatus = node.status();
   const alarms = state.alarms.list().map(({ memberId, alarm }) => {
     const type = alarm === 'noSpace' ? 'NOSPACE' : 'CORRUPT';
     return `memberID:${BigInt(`0x${memberId}`)} alarm:${type} `;
@@ -86,16 +86,16 @@ function status(dependencies: ServerDependencies): Awaited<ReturnType<EtcdServer
     header: dependencies.header(),
     name,
     version: protocolVersion,
-    role: raft.role,
-    leader: raft.leader ?? noMember,
-    raftTerm: raft.term,
-    raftIndex: raft.lastIndex,
-    raftAppliedIndex: raft.appliedIndex,
+    role: raftStatus.role,
+    leader: raftStatus.leader ?? noMember,
+    raftTerm: raftStatus.term,
+    raftIndex: raftStatus.lastIndex,
+    raftAppliedIndex: raftStatus.appliedIndex,
     dbBytes: state.store.bytes,
     dbBytesInUse: state.store.bytesInUse,
     compactRevision: state.store.compactRevision,
-    isLearner: raft.role === 'learner',
-    errors: raft.leader === undefined ? [...alarms, storeError('noLeader').message] : alarms,
+    isLearner: raftStatus.role === 'learner',
+    errors: raftStatus.leader === undefined ? [...alarms, storeError('noLeader').message] : alarms,
   };
 }
 
@@ -129,7 +129,7 @@ export class Quota {
   readonly #dependencies: ServerDependencies;
   readonly #configuredBytes: number;
   #bytesMax: number;
-  #raising: Promise<void> | undefined;
+  #pendingAlarm: Promise<void> | undefined;
 
   /** 0: etcd's default of 2 GiB; negative: no quota. */
   constructor(dependencies: ServerDependencies, bytesMax: number) {
@@ -138,9 +138,9 @@ export class Quota {
     this.#bytesMax = this.#configuredBytes;
   }
 
-  /** Lowers the quota to the store's current size plus `roomBytes`, until the next call or a restart. */
-  limitFreeSpace(roomBytes: number): void {
-    this.#bytesMax = Math.min(this.#configuredBytes, this.#dependencies.state.store.bytes + roomBytes);
+  /** Lowers the quota to the store's current size plus `freeBytes`, until the next call or a restart. */
+  limitFreeSpace(freeBytes: number): void {
+    this.#bytesMax = Math.min(this.#configuredBytes, this.#dependencies.state.store.bytes + freeBytes);
   }
 
   /** Whether the request would exceed the quota. */
@@ -153,22 +153,22 @@ export class Quota {
   }
 
   /** Raises the alarm if necessary, then rejects with noSpace. */
-  async refuse(): Promise<never> {
+  async rejectWithNoSpace(): Promise<never> {
     const { state, memberId, telemetry } = this.#dependencies;
     if (state.alarms.list(memberId, 'noSpace').length === 0) {
       telemetry.log.warn(
         { bytes: state.store.bytes, quotaBytes: this.#bytesMax },
         'the quota of the store is exceeded',
       );
-      this.#raising ??= this.#raise().finally(() => {
-        this.#raising = undefined;
+      this.#pendingAlarm ??= this.#raiseAlarm().finally(() => {
+        this.#pendingAlarm = undefined;
       });
-      await this.#raising;
+      await this.#pendingAlarm;
     }
     throw storeError('noSpace');
   }
 
-  async #raise(): Promise<void> {
+  async #raiseAlarm(): Promise<void> {
     const { memberId, telemetry } = this.#dependencies;
     const command = { type: 'alarm', action: 'activate', memberId, alarm: 'noSpace' } as const;
     try {

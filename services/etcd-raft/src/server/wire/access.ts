@@ -43,9 +43,9 @@ const chaosAccess = {
   methods: ['store.range', 'store.txn', 'store.watch', 'store.status', 'store.maintain'],
   prefix: '/kubelab-verdict/',
 } as const;
-const prefixBytes = new TextEncoder().encode(chaosAccess.prefix);
+const chaosPrefixBytes = new TextEncoder().encode(chaosAccess.prefix);
 const chaosKeyRanges = mergePermissions([
-  { type: 'readWrite', key: prefixBytes, rangeEnd: prefixEnd(prefixBytes) },
+  { type: 'readWrite', key: chaosPrefixBytes, rangeEnd: prefixEnd(chaosPrefixBytes) },
 ]).write;
 
 /**
@@ -58,7 +58,7 @@ const publicMethods = new Set(['/grpc.health.v1.Health/Check']);
  * Returns the reason to refuse the method, or undefined if it is allowed. gRPC clients get etcd's standard
  * error text, without the detail.
  */
-export function refuseAccess(identity: Identity | undefined, method: string): StoreError | undefined {
+export function checkMethodAccess(identity: Identity | undefined, method: string): StoreError | undefined {
   if (publicMethods.has(method)) return undefined;
   const { commonName, organizations } = identity ?? { commonName: 'nobody', organizations: [] };
   if (!organizations.some((group) => allowedGroups.includes(group)))
@@ -72,14 +72,14 @@ export function refuseAccess(identity: Identity | undefined, method: string): St
 }
 
 /**
- * Returns the reason to refuse access to these keys, or undefined. `ranges` is called only for a client that
+ * Returns the reason to refuse access to these keys, or undefined. `getRanges` is called only for a client that
  * is limited to a key prefix.
  */
-export function refuseKeys(
+export function checkKeyAccess(
   { commonName }: Identity,
-  ranges: () => readonly KeyRange[],
+  getRanges: () => readonly KeyRange[],
 ): StoreError | undefined {
-  if (commonName !== chaosAccess.commonName || ranges().every((range) => coversRange(chaosKeyRanges, range)))
+  if (commonName !== chaosAccess.commonName || getRanges().every((range) => coversRange(chaosKeyRanges, range)))
     return undefined;
   return permissionDenied(`${commonName} may only use keys below ${chaosAccess.prefix}`);
 }

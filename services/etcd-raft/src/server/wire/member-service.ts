@@ -3,7 +3,7 @@ import { type Message, noBytes, type RequestContext, type WireService } from '@k
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { Caller } from '../../etcd-server.js';
 import type { RunningEtcdServer } from '../requests/create-etcd-server.js';
-import { refuseAccess } from './access.js';
+import { checkMethodAccess } from './access.js';
 import { runMaintenanceAction } from './maintain.js';
 
 /**
@@ -26,7 +26,7 @@ export function memberService(etcd: RunningEtcdServer): WireService {
     };
   return {
     authorize: (peer, method) => {
-      const accessError = refuseAccess(peer, method);
+      const accessError = checkMethodAccess(peer, method);
       if (accessError !== undefined) throw toWireError(accessError);
     },
     unary: {

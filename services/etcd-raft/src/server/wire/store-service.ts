@@ -20,7 +20,7 @@ import {
 import { type Message, noBytes, type RequestContext, type WireService } from '@kubelab/wire';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { Caller, EtcdServer } from '../../etcd-server.js';
-import { rangesOf, refuseAccess, refuseKeys } from './access.js';
+import { rangesOf, checkMethodAccess, checkKeyAccess } from './access.js';
 import { serveWatch } from './watch-session.js';
 
 export interface StoreServiceOptions {
@@ -46,14 +46,14 @@ export function storeService({ server, remoteLeaderName }: StoreServiceOptions):
         throw asWireError(error, remoteLeaderName());
       }
     };
-  const payload = (bytes: Uint8Array): Message => ({ head: null, payload: bytes });
+  const toMessage = (bytes: Uint8Array): Message => ({ head: null, payload: bytes });
   const withLeaderHint = (bytes: Uint8Array): Message => {
     const leader = remoteLeaderName();
     return { head: leader === undefined ? null : { leader }, payload: bytes };
   };
   return {
     authorize: (peer, method) => {
-      const accessError = refuseAccess(peer, method);
+      const accessError = checkMethodAccess(peer, method);
       if (accessError !== undefined) throw toWireError(accessError);
     },
     describe: describeStoreMessage,
@@ -62,7 +62,7 @@ export function storeService({ server, remoteLeaderName }: StoreServiceOptions):
       'store.range': wrapHandler(async (request, caller) => {
         const range = decodeRange(request.payload);
         authorizeKeys(caller, () => [range]);
-        return payload(encodeRangeResponse(await server.range(range, caller)));
+        return toMessage(encodeRangeResponse(await server.range(range, caller)));
       }),
       'store.txn': wrapHandler(async (request, caller) => {
         authorizeKeys(caller, () => rangesOf(decodeTxn(request.payload)));
@@ -86,12 +86,12 @@ export function storeService({ server, remoteLeaderName }: StoreServiceOptions):
         return withLeaderHint(encodeLeaseGrantResponse(await server.leaseKeepAlive(id, caller)));
       }),
       'store.leaseTimeToLive': wrapHandler(async (request, caller) =>
-        payload(
+        toMessage(
           encodeTimeToLiveResponse(await server.leaseTimeToLive(decodeLeaseId(request.payload), caller)),
         ),
       ),
       'store.leaseLeases': wrapHandler(async (_request, caller) =>
-        payload(encodeLeasesResponse(await server.leaseLeases(caller))),
+        toMessage(encodeLeasesResponse(await server.leaseLeases(caller))),
       ),
       'store.status': wrapHandler(async (_request, caller) => ({
         head: await server.status(caller),
@@ -113,8 +113,8 @@ export function storeService({ server, remoteLeaderName }: StoreServiceOptions):
   };
 }
 
-function authorizeKeys({ identity }: Caller, ranges: () => readonly KeyRange[]): void {
-  const accessError = identity === undefined ? undefined : refuseKeys(identity, ranges);
+function authorizeKeys({ identity }: Caller, getRanges: () => readonly KeyRange[]): void {
+  const accessError = identity === undefined ? undefined : checkKeyAccess(identity, getRanges);
   if (accessError !== undefined) throw accessError;
 }
 

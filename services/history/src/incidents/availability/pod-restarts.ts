@@ -16,22 +16,22 @@ interface NodeRestart {
   readonly node: string;
   readonly cause: PodDisturbance;
   /** When the kubelet was ready again. */
-  readonly readyMs: number;
-  readonly readyPods: readonly Event[];
+  readonly readyAtMs: number;
+  readonly podReadyEvents: readonly Event[];
 }
 
 export function nodeRestartsIn(model: ClusterModel, disturbances: readonly PodDisturbance[]): NodeRestart[] {
   return model.failures.flatMap((failure) => {
-    const { component: node, mode, restart, toMs: readyMs } = failure;
+    const { component: node, mode, restart, toMs: readyAtMs } = failure;
     const cause = disturbances.find(
       (span) => span.stopsPods && span.places.includes(node) && overlap(span, failure),
     );
     if (mode !== 'down' || cause === undefined) return [];
-    const period = { fromMs: restart?.timeMs ?? readyMs, toMs: readyMs + longestTimeoutMs };
-    const readyPods = model.events.filter(
+    const period = { fromMs: restart?.timeMs ?? readyAtMs, toMs: readyAtMs + longestTimeoutMs };
+    const podReadyEvents = model.events.filter(
       (event) => event.instance === node && is(event, 'pod.ready') && covers(period, event.timeMs),
     );
-    return { node, cause, readyMs, readyPods };
+    return { node, cause, readyAtMs, podReadyEvents };
   });
 }
 
@@ -41,16 +41,16 @@ export function podRestartsOf(
   restarts: readonly NodeRestart[],
   nowMs: number,
 ): PodDisturbance[] {
-  return restarts.flatMap(({ node, cause, readyMs, readyPods }) => {
+  return restarts.flatMap(({ node, cause, readyAtMs, podReadyEvents }) => {
     const fromMs = cause.toMs;
-    const points = pointsIn(backends, { fromMs, toMs: forever });
-    if (!points[0]?.nodes.includes(node)) return [];
+    const backendSnapshots = pointsIn(backends, { fromMs, toMs: forever });
+    if (!backendSnapshots[0]?.nodes.includes(node)) return [];
     const signsMs = [
-      readyPods.find(({ name }) => points.some(({ pods }) => pods.includes(name)))?.timeMs,
-      points.find(({ nodes }) => !nodes.includes(node))?.timeMs,
-    ].filter((timeMs): timeMs is number => timeMs !== undefined && timeMs <= readyMs + longestTimeoutMs);
+      podReadyEvents.find(({ name }) => backendSnapshots.some(({ pods }) => pods.includes(name)))?.timeMs,
+      backendSnapshots.find(({ nodes }) => !nodes.includes(node))?.timeMs,
+    ].filter((timeMs): timeMs is number => timeMs !== undefined && timeMs <= readyAtMs + longestTimeoutMs);
     // If the kubelet reports nothing about the pods, they have survived.
-    if (signsMs.length === 0 && nowMs > readyMs + expiryMs) return [];
+    if (signsMs.length === 0 && nowMs > readyAtMs + expiryMs) return [];
     const success = connections.find(({ succeeded, toMs }) => succeeded > 0 && toMs >= fromMs);
     const toMs = Math.min(...signsMs, success?.fromMs ?? forever);
     return toMs > fromMs ? { ...cause, places: [node], fromMs, toMs } : [];

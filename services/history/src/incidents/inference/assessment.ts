@@ -77,16 +77,16 @@ export interface Assessment extends Impact {
 export function assess(model: ClusterModel, measurements: Measurements, incidents: Incidents): Assessment[] {
   const { graphs, ownerOf } = incidents;
   const { nowMs } = model.evidence;
-  const progresses = new Map(graphs.map((graph) => [graph, progressOf(graph, graphs)]));
+  const progressByGraph = new Map(graphs.map((graph) => [graph, progressOf(graph, graphs)]));
   const apiImpactOf = attributeApiOutages(model, incidents);
   const serviceImpacts = attributeServiceOutages(measurements.services, {
     ...incidents,
-    progress: progresses,
+    progress: progressByGraph,
     podCreations: Multimap.of(model.events, (event) => (is(event, 'pod.created') ? [event.name] : [])),
     nowMs,
   });
   const clusterCrashes = model.events.filter((event) => is(event, 'cluster.ended'));
-  return [...progresses].map(([graph, progress]) => {
+  return [...progressByGraph].map(([graph, progress]) => {
     const symptoms = graph.conditions
       .filter(({ type }) => type === 'appFailing')
       .map(({ openedBy, closedBy }) => ({

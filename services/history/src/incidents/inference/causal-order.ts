@@ -11,9 +11,9 @@ export function sortCausally(
   linksOf: (event: Event) => readonly Link[],
 ): Map<Event, readonly Link[]> {
   const visitedEvents = new Map<Event, readonly Link[]>();
-  const placed = new Map<Event, { readonly links: readonly Link[]; readonly atMs: number }>();
+  const orderedEvents = new Map<Event, { readonly links: readonly Link[]; readonly atMs: number }>();
   for (const startEvent of events) {
-    const stack = placed.has(startEvent) ? [] : [startEvent];
+    const stack = orderedEvents.has(startEvent) ? [] : [startEvent];
     for (let event = stack.at(-1); event !== undefined; event = stack.at(-1)) {
       const links = visitedEvents.get(event) ?? linksOf(event);
       visitedEvents.set(event, links);
@@ -22,12 +22,12 @@ export function sortCausally(
         stack.push(unvisitedLink.cause);
         continue;
       }
-      const atMs = Math.max(event.timeMs, ...links.flatMap(({ cause }) => placed.get(cause)?.atMs ?? []));
-      placed.set(event, { links: links.filter(({ cause }) => placed.has(cause)), atMs });
+      const atMs = Math.max(event.timeMs, ...links.flatMap(({ cause }) => orderedEvents.get(cause)?.atMs ?? []));
+      orderedEvents.set(event, { links: links.filter(({ cause }) => orderedEvents.has(cause)), atMs });
       stack.pop();
     }
   }
   return new Map(
-    [...placed].sort(([, a], [, b]) => a.atMs - b.atMs).map(([event, { links }]) => [event, links]),
+    [...orderedEvents].sort(([, a], [, b]) => a.atMs - b.atMs).map(([event, { links }]) => [event, links]),
   );
 }

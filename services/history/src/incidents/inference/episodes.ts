@@ -14,7 +14,7 @@ import type { IncidentGraph } from './graph.js';
  * The kubelab commands that take effect immediately. Other commands, such as `remove`, may first drain a
  * node.
  */
-const promptCommands: readonly string[] = ['kill', 'pause', 'stop', 'restart'];
+const immediateCommands: readonly string[] = ['kill', 'pause', 'stop', 'restart'];
 
 /** Returns the event of a CPU shortage or limit that began the incident. */
 export const overloadOf = (graph: IncidentGraph): Event | undefined => graph.events('machine.overloaded')[0];
@@ -49,7 +49,7 @@ export function closingTimeMs(graph: IncidentGraph): number {
       'app.failing',
       'api.stalled',
     ) ||
-    (is(root, 'command.given') && !promptCommands.includes(root.name));
+    (is(root, 'command.given') && !immediateCommands.includes(root.name));
   return lastMs + (mayContinue ? recurrenceMs : longestTimeoutMs);
 }
 

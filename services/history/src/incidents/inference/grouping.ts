@@ -1,7 +1,7 @@
 import { limits } from '@kubelab/wire';
 import type { ClusterModel } from '../model/cluster-model.js';
 import { type Condition, type ConditionKey, ConditionLedger, keysOpenedBy } from '../model/conditions.js';
-import { sortByTime, canOpenIncident, type Event, is, isAbout, removedBy, roleOf } from '../model/events.js';
+import { sortByTime, canOpenIncident, type Event, is, isAbout, componentsRemovedBy, roleOf } from '../model/events.js';
 import { Multimap } from '../model/multimap.js';
 import { componentKindOf } from '../model/names.js';
 import { covers, widened } from '../model/spans.js';
@@ -114,19 +114,19 @@ class Grouping {
    * Rejects a link that would add an event to a CPU overload incident although an overload cannot cause that
    * event.
    */
-  #isPlausible(event: Event, cause: Event, recorded: readonly Link[]): boolean {
+  #isPlausible(event: Event, cause: Event, recordedLinks: readonly Link[]): boolean {
     const isOverload = this.#openIncidentsByEvent.list(cause).some(overloadOf);
-    return !isOverload || canFollowFromOverload(event, cause, this.#hasContextCause(recorded));
+    return !isOverload || canFollowFromOverload(event, cause, this.#hasContextCause(recordedLinks));
   }
 
-  #assignToIncidents(event: Event, reported: readonly Link[]): void {
-    const recorded = reported.filter(({ cause }) => this.#isPlausible(event, cause, reported));
-    const repairedKeys = [...this.#ledger.repairedBy(event), ...this.#totalFailuresEndedBy(event)];
-    const repaired = this.#ledger.find(...repairedKeys);
-    const links = [...recorded, ...this.#inferCauses(event, recorded)];
-    const incidents = this.#incidentsFor(event, links, repaired);
+  #assignToIncidents(event: Event, reportedLinks: readonly Link[]): void {
+    const recordedLinks = reportedLinks.filter(({ cause }) => this.#isPlausible(event, cause, reportedLinks));
+    const repairedKeys = [...this.#ledger.keysRepairedBy(event), ...this.#totalFailuresEndedBy(event)];
+    const repairedConditions = this.#ledger.find(...repairedKeys);
+    const links = [...recordedLinks, ...this.#inferCauses(event, recordedLinks)];
+    const incidents = this.#incidentsFor(event, links, repairedConditions);
     const waitingIncidents = new Map(
-      repaired.flatMap((condition) =>
+      repairedConditions.flatMap((condition) =>
         this.#openIncidentsByEvent.list(condition.openedBy).map((graph) => [graph, condition] as const),
       ),
     );
@@ -134,9 +134,9 @@ class Grouping {
     for (const graph of incidents) this.#add(graph, event, links);
     for (const [graph, condition] of [...waitingIncidents].reverse()) {
       if (incidents.includes(graph)) continue;
-      const repairs = inferLinks((rule) => rule.causeOfRepair?.(condition));
-      if (this.#openIncidentsByEvent.has(event)) graph.addExternal(event, repairs);
-      else this.#add(graph, event, [...repairs, ...links]);
+      const repairLinks = inferLinks((rule) => rule.causeOfRepair?.(condition));
+      if (this.#openIncidentsByEvent.has(event)) graph.addExternal(event, repairLinks);
+      else this.#add(graph, event, [...repairLinks, ...links]);
     }
   }
 
@@ -144,13 +144,13 @@ class Grouping {
    * Applies the inference rules if no recorded cause belongs to an open incident. They always apply to Raft
    * election events, which may also belong to a newer incident.
    */
-  #inferCauses(event: Event, recorded: readonly Link[]): Link[] {
-    const knownIncidents = recorded.flatMap(({ cause }) => this.#openIncidentsByEvent.list(cause));
+  #inferCauses(event: Event, recordedLinks: readonly Link[]): Link[] {
+    const knownIncidents = recordedLinks.flatMap(({ cause }) => this.#openIncidentsByEvent.list(cause));
     if (knownIncidents.length > 0 && !isElection(event)) return [];
     const context: RuleContext = {
       model: this.#model,
       graphs: this.#openGraphs,
-      hasContextCause: this.#hasContextCause(recorded),
+      hasContextCause: this.#hasContextCause(recordedLinks),
       findOpeningEvent: (...keys) => {
         const openers = this.#ledger.find(...keys).map(({ openedBy }) => openedBy);
         const graph = newestIncident(openers.flatMap((opener) => this.#openIncidentsByEvent.list(opener)));
@@ -159,7 +159,7 @@ class Grouping {
     };
     const links = inferLinks(({ appliesTo, causeOf }) => {
       const cause = appliesTo?.(event, context) ? causeOf?.(event, context) : undefined;
-      return cause !== undefined && this.#isPlausible(event, cause, recorded) ? cause : undefined;
+      return cause !== undefined && this.#isPlausible(event, cause, recordedLinks) ? cause : undefined;
     });
     return links.filter(
       ({ cause }) => !this.#openIncidentsByEvent.list(cause).some((graph) => knownIncidents.includes(graph)),
@@ -170,10 +170,10 @@ class Grouping {
    * Chooses among the incidents of the event's causes. Prefers an incident with an open condition that
    * concerns the event, and otherwise the newest incident.
    */
-  #incidentsFor(event: Event, links: readonly Link[], repaired: readonly Condition[]): IncidentGraph[] {
+  #incidentsFor(event: Event, links: readonly Link[], repairedConditions: readonly Condition[]): IncidentGraph[] {
     const candidates = [...new Set(links.flatMap(({ cause }) => this.#openIncidentsByEvent.list(cause)))];
     if (is(event, 'command.mended') || candidates.length === 1) return candidates;
-    const waitingIncidents = this.#conditionsConcerning(event, repaired).flatMap(({ openedBy }) =>
+    const waitingIncidents = this.#conditionsConcerning(event, repairedConditions).flatMap(({ openedBy }) =>
       this.#openIncidentsByEvent.list(openedBy),
     );
     const incident =
@@ -183,11 +183,11 @@ class Grouping {
     return incident === undefined ? [] : [incident];
   }
 
-  #conditionsConcerning(event: Event, repaired: readonly Condition[]): readonly Condition[] {
+  #conditionsConcerning(event: Event, repairedConditions: readonly Condition[]): readonly Condition[] {
     // A partitioned leader steps down because of the partition, even if other members have failed since.
     if (is(event, 'raft.steppedDown')) return this.#ledger.find(['unresponsive', event.instance]);
-    if (isAbout(event, 'raft')) return is(event, 'raft.majorityBack') ? repaired : [];
-    return [...repaired, ...this.#ledger.find(['down', event.name], ...keysOpenedBy(event))];
+    if (isAbout(event, 'raft')) return is(event, 'raft.majorityBack') ? repairedConditions : [];
+    return [...repairedConditions, ...this.#ledger.find(['down', event.name], ...keysOpenedBy(event))];
   }
 
   #incidentForRoot(event: Event, links: readonly Link[]): IncidentGraph | undefined {
@@ -206,8 +206,8 @@ class Grouping {
     const overload = links.find(({ cause }) => is(cause, 'machine.overloaded'))?.cause;
     if (overload !== undefined)
       return this.#openGraphs.findLast((graph) => continuesEpisode(graph, overload, event));
-    const recurring = event.group === undefined ? undefined : this.#incidentByGroup.get(event.group);
-    if (recurring !== undefined && event.timeMs - recurring.lastMs < recurrenceMs) return recurring;
+    const recurringIncident = event.group === undefined ? undefined : this.#incidentByGroup.get(event.group);
+    if (recurringIncident !== undefined && event.timeMs - recurringIncident.lastMs < recurrenceMs) return recurringIncident;
     const candidates = this.#openGraphs.filter((graph) => roleOf(event) === 'symptom' || !overloadOf(graph));
     return (
       this.#contextOf(links).flatMap((cause) => this.#openIncidentsByEvent.list(cause))[0] ??
@@ -265,7 +265,7 @@ class Grouping {
         ({ componentKind, fromMs, toMs }) =>
           componentKind === kind && fromMs <= event.timeMs && event.timeMs < toMs,
       );
-    return (isBack ? [event.name] : removedBy(event))
+    return (isBack ? [event.name] : componentsRemovedBy(event))
       .flatMap((name) => componentKindOf(name) ?? [])
       .filter((kind) => !isStillDown(kind))
       .map((kind) => ['noInstance', kind]);

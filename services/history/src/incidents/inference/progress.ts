@@ -64,15 +64,15 @@ function findBlockingConditions(graph: IncidentGraph, allGraphs: readonly Incide
   // After a fault, the events of pods and proxies show when the application is back.
   const isAppIncident = is(graph.root, 'app.failing') || graph.has('app.changed');
   const blockers: Condition[] = [];
-  let recoveredMs: number | undefined;
+  let recoveredAtMs: number | undefined;
   for (const condition of graph.conditions) {
     if (!condition.blocks || (condition.type === 'appFailing' && !isAppIncident)) continue;
-    const stableFromMs = (recoveredMs ?? forever) + simultaneousMs;
+    const stableFromMs = (recoveredAtMs ?? forever) + simultaneousMs;
     const { timeMs } = condition.openedBy;
     const startsAfterRecovery = ({ startMs }: IncidentGraph) => stableFromMs < startMs && startMs <= timeMs;
     if (!isRecurring && stableFromMs < timeMs && allGraphs.some(startsAfterRecovery)) break;
     blockers.push(condition);
-    recoveredMs = Math.max(recoveredMs ?? 0, closedAtMs(condition));
+    recoveredAtMs = Math.max(recoveredAtMs ?? 0, closedAtMs(condition));
   }
   return blockers;
 }
@@ -90,10 +90,10 @@ function withRouting(graph: IncidentGraph, readyEvent: Event | undefined): Event
   ) {
     return undefined;
   }
-  const routes = graph
+  const routingUpdates = graph
     .events('endpoint.added', 'proxy.added')
     .filter(({ timeMs }) => readyEvent.timeMs <= timeMs && timeMs < readyEvent.timeMs + lateReportMs);
-  return routes.sort((a, b) => a.timeMs - b.timeMs).at(-1) ?? readyEvent;
+  return routingUpdates.sort((a, b) => a.timeMs - b.timeMs).at(-1) ?? readyEvent;
 }
 
 /** Whether the incident is a fault that acts on requests or pods, and on no component. */

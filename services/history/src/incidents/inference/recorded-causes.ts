@@ -12,7 +12,7 @@ export function recordedCausesOf(effect: Event, suspects: Suspects): Link[] {
   const links: Suspect[] = [];
   for (const reference of effect.causes) {
     if (reference.otherwise && links.length > 0) continue;
-    const link = resolve(reference, effect, suspects);
+    const link = resolveReference(reference, effect, suspects);
     if (link !== undefined && !links.some(({ cause }) => cause === link.cause)) links.push(link);
   }
   return links.every((link) => suspects.isOutdated(link, effect)) ? [] : links;
@@ -22,14 +22,14 @@ export function recordedCausesOf(effect: Event, suspects: Suspects): Link[] {
  * Returns the cause from the first rule that finds one. If that cause is a failure that has already ended, a
  * newer cause from a later rule takes precedence.
  */
-function resolve(reference: StepCause, effect: Event, suspects: Suspects): Suspect | undefined {
-  let past: Suspect | undefined;
+function resolveReference(reference: StepCause, effect: Event, suspects: Suspects): Suspect | undefined {
+  let endedFailure: Suspect | undefined;
   for (const { name, resolveReference } of ruleList) {
     const suspect = resolveReference?.(reference, effect, suspects);
     if (suspect === undefined) continue;
     const link = { cause: suspect.cause, toMs: suspect.toMs, rule: suspect.isObserved ? undefined : name };
-    if (!suspect.hasEnded) return link.cause.timeMs > (past?.cause.timeMs ?? -1) ? link : past;
-    past = link;
+    if (!suspect.hasEnded) return link.cause.timeMs > (endedFailure?.cause.timeMs ?? -1) ? link : endedFailure;
+    endedFailure = link;
   }
-  return past;
+  return endedFailure;
 }

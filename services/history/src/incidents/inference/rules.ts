@@ -164,10 +164,10 @@ const rules: Readonly<Record<InferenceRule, Rule>> = {
         .flatMap((graph) => {
           const events = graph.eventsAbout(name);
           // A loss that was repaired before the outage does not explain it.
-          const repair = events.findLastIndex(
+          const repairIndex = events.findLastIndex(
             (candidate) => is(candidate, 'endpoint.added') && candidate.timeMs < timeMs,
           );
-          return events.slice(repair + 1);
+          return events.slice(repairIndex + 1);
         })
         .findLast((other) => is(other, 'endpoint.removed') && timeMs - other.timeMs < expiryMs),
   },
@@ -228,9 +228,9 @@ export const ruleList: readonly (Rule & { readonly name: InferenceRule })[] = Ob
   .map((name) => ({ name, ...rules[name] }));
 
 /** Runs one phase. Returns the link of the first rule that finds a cause, or no link. */
-export function inferLinks(phase: (rule: Rule) => Event | undefined): Link[] {
+export function inferLinks(findCause: (rule: Rule) => Event | undefined): Link[] {
   for (const rule of ruleList) {
-    const cause = phase(rule);
+    const cause = findCause(rule);
     if (cause !== undefined) return [{ cause, rule: rule.name }];
   }
   return [];

@@ -54,7 +54,7 @@ export function attributeServiceOutages(
   const impacts = new Multimap<IncidentGraph, ServiceImpact>();
   for (const measured of services) {
     const failures = measured.samples.filter(({ failed }) => failed > 0);
-    const podless = [...measured.stopped, ...measured.empty].map((span) =>
+    const podOutages = [...measured.stopped, ...measured.empty].map((span) =>
       attributeSpan(span, measured, context),
     );
     const threats = failures.length === 0 ? [] : threatsTo(measured, failures, context);
@@ -64,15 +64,15 @@ export function attributeServiceOutages(
       const run = failurePeriods.find((span) => touch(span, period)) ?? period;
       // Proxies follow a new endpoint with a delay, and a pod without a probe is ready before it listens.
       const attributedSpan =
-        podless.find((span) => touch(span, period)) ??
+        podOutages.find((span) => touch(span, period)) ??
         threats.findLast((span) => touch(span, period)) ??
-        podless.findLast((span) => span.fromMs <= period.toMs && touch(widened(span, 0, sampleGapMs), run));
+        podOutages.findLast((span) => span.fromMs <= period.toMs && touch(widened(span, 0, sampleGapMs), run));
       return [attributedSpan?.graph];
     });
-    for (const graph of new Set([...samplesByIncident.keys(), ...podless.map((span) => span.graph)])) {
+    for (const graph of new Set([...samplesByIncident.keys(), ...podOutages.map((span) => span.graph)])) {
       if (graph === undefined) continue;
       const outages = {
-        podless: podless.filter((span) => span.graph === graph),
+        podOutages: podOutages.filter((span) => span.graph === graph),
         failures: samplesByIncident.list(graph),
       };
       impacts.add(graph, computeImpact(measured, graph, { ...context, ...outages }));
@@ -136,19 +136,19 @@ function threatsTo(
       trafficRisks.push({ graph, fromMs, toMs: exposure.toMs + sampleGapMs });
     }
   }
-  const podThreats = disturbed.map(({ onset, fromMs, toMs }) => ({ graph: ownerOf(onset), fromMs, toMs }));
-  return [...trafficRisks, ...podThreats, ...specific];
+  const podRisks = disturbed.map(({ onset, fromMs, toMs }) => ({ graph: ownerOf(onset), fromMs, toMs }));
+  return [...trafficRisks, ...podRisks, ...specific];
 }
 
 function computeImpact(
   measured: MeasuredService,
   graph: IncidentGraph,
   {
-    podless,
+    podOutages,
     failures,
     podCreations,
     nowMs,
-  }: Context & { podless: readonly Span[]; failures: readonly ConnectionCount[] },
+  }: Context & { podOutages: readonly Span[]; failures: readonly ConnectionCount[] },
 ): ServiceImpact {
   const failing = mergeSamples(failures.map(failedPeriod), nowMs);
   const failedPorts = new Set(failures.map(({ port }) => port || undefined));
@@ -160,7 +160,7 @@ function computeImpact(
   const isConnection = ({ method }: ConnectionCount) => method === undefined;
   // Dead pods count as ready until their node is declared lost.
   const noPod = mergeSpans(
-    podless.map((span) => {
+    podOutages.map((span) => {
       const precedingSpan = {
         fromMs: (failing.find((run) => covers(run, span.fromMs)) ?? span).fromMs,
         toMs: span.fromMs,
@@ -205,10 +205,10 @@ function inferPartitionedClients(measured: MeasuredService, graph: IncidentGraph
   const { service, disturbed, backends = [] } = measured;
   const period = { fromMs: graph.startMs, toMs: endMs };
   const readiness = readinessIn(measured, period);
-  const points = pointsIn(backends, period);
+  const backendSnapshots = pointsIn(backends, period);
   const arePodsUnaffected =
-    points.length > 0 &&
-    points.every(({ nodes }) => nodes.length > 0) &&
+    backendSnapshots.length > 0 &&
+    backendSnapshots.every(({ nodes }) => nodes.length > 0) &&
     readiness?.lowest === readiness?.initial &&
     !disturbed.some((span) => touch(span, period));
   const hasNoPods = service === systemServices.api || service === systemServices.dns;

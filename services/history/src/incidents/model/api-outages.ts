@@ -1,7 +1,7 @@
 import { type Event, is, isAbout, isExit } from './events.js';
 import type { Evidence } from './evidence.js';
 import { type Failure, downtimeOf } from './failures.js';
-import { membershipsOf, perMembership } from './membership.js';
+import { membershipsOf, collectPerMembership } from './membership.js';
 import { failedPeriod } from './samples.js';
 import { covers, forever, mergeSpans, overlap, type Span, sharedBy, without } from './spans.js';
 import { sampleGapMs } from './tolerances.js';
@@ -55,7 +55,7 @@ export function apiOutagesIn(
       .filter((failure) => failure.component === name && failure.mode === (mode ?? failure.mode))
       .flatMap(downtimeOf)
       .map(toOutage);
-  const endpointOutages = perMembership(membershipsOf('endpoint', events, components), (names) =>
+  const endpointOutages = collectPerMembership(membershipsOf('endpoint', events, components), (names) =>
     sharedBy(names.map((name) => downtimesOf(name))),
   );
   const refusedSpans = without(
@@ -70,14 +70,14 @@ export function apiOutagesIn(
     .map(({ name, timeMs, untilMs = timeMs }) => ({ meter: name, fromMs: timeMs, toMs: untilMs }));
   // A handshake can also hang because of its client, so a wait only prolongs a known failure.
   const backlogsOf = (name: string): Outage[] =>
-    downtimesOf(name, 'unresponsive').flatMap(({ toMs: resumedMs }) =>
+    downtimesOf(name, 'unresponsive').flatMap(({ toMs: resumedAtMs }) =>
       waits
-        .filter((wait) => wait.meter === `${name}/handshakes` && covers(wait, resumedMs))
-        .map(({ toMs }) => toOutage({ fromMs: resumedMs, toMs })),
+        .filter((wait) => wait.meter === `${name}/handshakes` && covers(wait, resumedAtMs))
+        .map(({ toMs }) => toOutage({ fromMs: resumedAtMs, toMs })),
     );
   const findOutages = (requestKind: 'writes' | 'reads') =>
     mergeOutages([
-      ...perMembership(memberships, (names) =>
+      ...collectPerMembership(memberships, (names) =>
         intersectOutages(
           names.map((name) => [...stallsOf(events, name, requestKind), ...downtimesOf(name), ...backlogsOf(name)]),
         ),
@@ -123,11 +123,11 @@ function stallsOf(events: readonly Event[], server: string, requestKind: string)
 /** Returns the periods in which no server had a success, from the moment at which a request waited. */
 function intersectOutages(servers: readonly (readonly Outage[])[]): Outage[] {
   // A stall begins after the last success, so that a single success keeps two stalls apart.
-  const possible = servers.map((list) =>
+  const possibleSpans = servers.map((list) =>
     list.map(({ earliestMs, fromMs, toMs }) => ({ fromMs: Math.min(fromMs, earliestMs + 1), toMs })),
   );
   const allOutages = servers.flat();
-  return sharedBy(possible).flatMap((span) => {
+  return sharedBy(possibleSpans).flatMap((span) => {
     // Ignore apiservers that were already down. They do not show when the last remaining apiserver failed.
     const newOutages = allOutages.filter((outage) => overlap(outage, span) && outage.fromMs >= span.fromMs);
     const fromMs = Math.min(...newOutages.map((outage) => outage.fromMs));

@@ -9,9 +9,9 @@ import {
   failuresIn,
   downtimeOf,
 } from './failures.js';
-import { membershipsOf, perMembership } from './membership.js';
+import { membershipsOf, collectPerMembership } from './membership.js';
 import { componentKindOf, isObserver, isComponentKind } from './names.js';
-import { quorumEvents } from './quorum.js';
+import { deriveQuorumEvents } from './quorum.js';
 import { shutdownsIn, withClusterCrashes, withMachineFailures } from './shared-fate.js';
 import { refineTimesByRequests, mergeFailureReports } from './sightings.js';
 import { covers, mergeSpans, type Span, sharedBy, widened } from './spans.js';
@@ -57,7 +57,7 @@ export function buildModel(evidence: Evidence): ClusterModel {
     .map((onset) => ({ onset, fromMs: onset.timeMs, toMs: onset.untilMs ?? onset.timeMs }));
   return {
     evidence,
-    events: sortByTime([...events, ...quorumEvents({ events, failures, memberships, writeOutages: api.writes })]),
+    events: sortByTime([...events, ...deriveQuorumEvents({ events, failures, memberships, writeOutages: api.writes })]),
     failures,
     totalFailures: totalFailuresIn(events, failures, components),
     actions: actionsIn(events),
@@ -83,7 +83,7 @@ function totalFailuresIn(
     const downtimes = failures
       .filter(({ component }) => isComponentKind(component, componentKind))
       .flatMap(downtimeOf);
-    return mergeSpans(perMembership(memberships, (names) => sharedBy(names.map(downtimesOf)))).flatMap(
+    return mergeSpans(collectPerMembership(memberships, (names) => sharedBy(names.map(downtimesOf)))).flatMap(
       (span) => {
         const lastDowntime = downtimes.findLast(({ fromMs }) => fromMs === span.fromMs);
         return lastDowntime === undefined ? [] : { ...span, componentKind, onset: lastDowntime.onset };

@@ -1,5 +1,5 @@
 import type { StepKind } from '@kubelab/telemetry';
-import { type Event, isPauseCommand, removedBy } from './events.js';
+import { type Event, isPauseCommand, componentsRemovedBy } from './events.js';
 import { Multimap } from './multimap.js';
 import { isComponentKind, nameOf } from './names.js';
 
@@ -64,7 +64,7 @@ const keyedByReplacedPod = createKeyBuilder(({ causes }) => causes.slice(0, 1).m
 
 const opensDown = { opens: [keyedByName('down')] };
 const opensOnExit = { opens: [keyedByName('down'), keyedByKubelet('nodeUndetected')] };
-const responds = keyedByName('unresponsive', 'paused', 'nodeUndetected');
+const closedByResponse = keyedByName('unresponsive', 'paused', 'nodeUndetected');
 const closesOnLeaderFound = { closes: [keyedByReporter('leaderUnknown', 'deposed'), keyedByEtcd('noLeader')] };
 const closesNodeConditions = { closes: [keyedByName('nodeNotReady', 'evictionPending', 'nodeUndetected')] };
 const podKeys = [keyedByName('podUnavailable')];
@@ -82,8 +82,8 @@ const table: Readonly<
   'component.ended': opensOnExit,
   'component.exited': opensOnExit,
   'component.silent': { opens: [keyedByName('unresponsive'), keyedByKubelet('nodeUndetected')] },
-  'component.answering': { closes: [responds] },
-  'component.ready': { closes: [keyedByName('down'), responds] },
+  'component.answering': { closes: [closedByResponse] },
+  'component.ready': { closes: [keyedByName('down'), closedByResponse] },
   'connection.lost': { opens: [keyedByName('disconnected')] },
   'connection.moved': { closes: [keyedByName('disconnected')] },
   'raft.leaderLost': { opens: [keyedByReporter('leaderUnknown')] },
@@ -139,7 +139,7 @@ function componentKeys(name: string): ConditionKey[] {
 export class ConditionLedger {
   readonly #openConditions = new Multimap<string, Condition>();
   /** The keys of removed components. They are never opened, because nothing could close them. */
-  readonly #retired = new Set<string>();
+  readonly #removedKeys = new Set<string>();
 
   /** Returns the open conditions with these keys. Several incidents can wait for the same key. */
   find(...keys: readonly ConditionKey[]): Condition[] {
@@ -147,7 +147,7 @@ export class ConditionLedger {
   }
 
   /** Returns the keys of the conditions that an event resolves. */
-  repairedBy(event: Event): ConditionKey[] {
+  keysRepairedBy(event: Event): ConditionKey[] {
     const keys = (table[event.kind]?.closes ?? []).flatMap((keysOf) => keysOf(event));
     // If a lost node is back before it is tainted, no controller reports that it is Ready again.
     if (event.kind === 'component.ready' && this.find(['evictionPending', event.name]).length > 0) {
@@ -160,19 +160,19 @@ export class ConditionLedger {
         ),
       );
     }
-    return [...keys, ...removedBy(event).flatMap(componentKeys)];
+    return [...keys, ...componentsRemovedBy(event).flatMap(componentKeys)];
   }
 
-  /** Closes the `repaired` conditions. Call this for every event, before open(). */
-  close(event: Event, repaired: readonly ConditionKey[]): void {
+  /** Closes the `repairedKeys` conditions. Call this for every event, before open(). */
+  close(event: Event, repairedKeys: readonly ConditionKey[]): void {
     const isNewProcess = event.kind === 'component.started';
     const vanished = isNewProcess || event.kind === 'component.ended' ? processKeys(event.name) : [];
-    for (const key of [...repaired, ...vanished]) {
+    for (const key of [...repairedKeys, ...vanished]) {
       for (const condition of this.find(key)) condition.closedBy = event;
       this.#openConditions.delete(key.join());
     }
-    for (const key of removedBy(event).flatMap(componentKeys)) this.#retired.add(key.join());
-    for (const key of isNewProcess ? componentKeys(event.name) : []) this.#retired.delete(key.join());
+    for (const key of componentsRemovedBy(event).flatMap(componentKeys)) this.#removedKeys.add(key.join());
+    for (const key of isNewProcess ? componentKeys(event.name) : []) this.#removedKeys.delete(key.join());
   }
 
   open(event: Event, keys: readonly ConditionKey[]): Condition[] {
@@ -180,7 +180,7 @@ export class ConditionLedger {
     const isDetected = ([type, name]: ConditionKey) =>
       type === 'nodeUndetected' && this.find(['nodeNotReady', name], ['evictionPending', name]).length > 0;
     return keys
-      .filter((key) => !this.#retired.has(key.join()) && !isDetected(key))
+      .filter((key) => !this.#removedKeys.has(key.join()) && !isDetected(key))
       .map((key) => {
         const [type, name] = key;
         const condition = { type, name, blocks: blocksRecoveryByType[type], openedBy: event };

@@ -85,7 +85,7 @@ export const isPauseCommand = ({ subject }: EventFields): boolean => subject ===
 export const sortByTime = (events: readonly Event[]): Event[] => events.toSorted((a, b) => a.timeMs - b.timeMs);
 
 /** Returns the components that leave the cluster with an event. */
-export function removedBy({ kind, subject, name, targets }: Event): readonly string[] {
+export function componentsRemovedBy({ kind, subject, name, targets }: Event): readonly string[] {
   if (kind === 'component.removed') return [name];
   return kind === 'command.given' && subject === 'command/remove' ? targets : [];
 }
@@ -120,12 +120,12 @@ export function asExit(sighting: Event, machine = sighting.machine): Event {
 export function readEvents(records: readonly StepRecord[]): Event[] {
   const seenMs = new Map<string, number>();
   const isDuplicate = (record: StepRecord) => {
-    const repeat = repeatIdentityOf(record);
-    if (repeat === undefined) return false;
-    const identity = JSON.stringify([record.kind, record.subject, repeat.detail]);
-    const previousMs = seenMs.get(identity);
+    const duplicateKey = duplicateKeyOf(record);
+    if (duplicateKey === undefined) return false;
+    const identity = JSON.stringify([record.kind, record.subject, duplicateKey.detail]);
+    const previousAtMs = seenMs.get(identity);
     seenMs.set(identity, record.timeMs);
-    return previousMs !== undefined && Math.abs(record.timeMs - previousMs) < repeat.windowMs;
+    return previousAtMs !== undefined && Math.abs(record.timeMs - previousAtMs) < duplicateKey.windowMs;
   };
   return sortByTime(
     records.flatMap((record, arrival) => {
@@ -140,7 +140,7 @@ export function readEvents(records: readonly StepRecord[]): Event[] {
  * once per symptom, a restarted kubelet reports old crashes again, and an observer component reports a lost
  * connection once per etcd client.
  */
-function repeatIdentityOf(
+function duplicateKeyOf(
   record: StepRecord,
 ): { readonly detail: string | number | undefined; readonly windowMs: number } | undefined {
   switch (record.kind) {

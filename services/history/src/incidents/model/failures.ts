@@ -29,18 +29,18 @@ const exitTransitions = {
   'component.ended': 'down',
   'component.exited': 'down',
 } as const;
-const recoveries = { 'component.ready': 'serving', 'component.removed': 'serving' } as const;
+const recoveryTransitions = { 'component.ready': 'serving', 'component.removed': 'serving' } as const;
 
 /** An event that is not listed leaves the state as it is. */
 const transitions: Readonly<Record<State, Partial<Record<Event['kind'], State>>>> = {
   serving: { ...exitTransitions, 'component.silent': 'unresponsive' },
   unresponsive: {
     ...exitTransitions,
-    ...recoveries,
+    ...recoveryTransitions,
     'component.silent': 'unresponsive',
     'component.answering': 'serving',
   },
-  down: { ...exitTransitions, ...recoveries },
+  down: { ...exitTransitions, ...recoveryTransitions },
 };
 
 /** Runs the state machine of each component. Returns the failures sorted by start time. */

@@ -1,4 +1,4 @@
-import { type Event, is, removedBy } from './events.js';
+import { type Event, is, componentsRemovedBy } from './events.js';
 import { componentKindOf } from './names.js';
 import { clipSpans, type Span } from './spans.js';
 import { longestTimeoutMs } from './tolerances.js';
@@ -9,13 +9,13 @@ export interface Membership extends Span {
 }
 
 /**
- * Returns the instances of a kind over time, oldest first, by starting from `present` and undoing the
+ * Returns the instances of a kind over time, oldest first, by starting from `currentComponents` and undoing the
  * additions and removals in `events`, which must be sorted by time.
  */
 export function membershipsOf(
   kind: string,
   events: readonly Event[],
-  present: readonly string[],
+  currentComponents: readonly string[],
 ): Membership[] {
   const changes = events
     .filter(
@@ -24,7 +24,7 @@ export function membershipsOf(
     )
     .map((event) => ({ event, timeMs: effectiveTimeOf(event, events) }))
     .sort((a, b) => a.timeMs - b.timeMs);
-  const names = new Set(present.filter((name) => componentKindOf(name) === kind));
+  const names = new Set(currentComponents.filter((name) => componentKindOf(name) === kind));
   const periods: Membership[] = [];
   let toMs = Number.POSITIVE_INFINITY;
   for (const { event, timeMs } of changes.reverse()) {
@@ -43,21 +43,21 @@ export function membershipsOf(
 function effectiveTimeOf(change: Event, events: readonly Event[]): number {
   const { kind, subject, timeMs, inferred } = change;
   if (inferred === true) return timeMs;
-  const recent = events.filter((event) => event.timeMs > timeMs - longestTimeoutMs);
-  const isRemoval = (event: Event) => removedBy(event).includes(change.name);
+  const nearbyEvents = events.filter((event) => event.timeMs > timeMs - longestTimeoutMs);
+  const isRemoval = (event: Event) => componentsRemovedBy(event).includes(change.name);
   if (kind === 'component.removed')
     return (
-      recent.findLast((event) => event.kind === 'command.given' && event.timeMs <= timeMs && isRemoval(event))
+      nearbyEvents.findLast((event) => event.kind === 'command.given' && event.timeMs <= timeMs && isRemoval(event))
         ?.timeMs ?? timeMs
     );
-  const readyOrRemoval = recent.find((event) =>
+  const readyOrRemoval = nearbyEvents.find((event) =>
     event.kind === 'component.ready' ? event.subject === subject : event.timeMs > timeMs && isRemoval(event),
   );
   return Math.max(timeMs, readyOrRemoval?.timeMs ?? Number.POSITIVE_INFINITY);
 }
 
 /** Returns the spans that `find` gives for the instances of each period, clipped to that period. */
-export function perMembership<FoundSpan extends Span>(
+export function collectPerMembership<FoundSpan extends Span>(
   periods: readonly Membership[],
   findSpans: (names: readonly string[]) => readonly FoundSpan[],
 ): FoundSpan[] {

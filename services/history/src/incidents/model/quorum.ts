@@ -1,6 +1,6 @@
 import { createEvent, type Event, is } from './events.js';
 import { type Disturbance, type Failure, downtimeOf } from './failures.js';
-import { type Membership, perMembership } from './membership.js';
+import { type Membership, collectPerMembership } from './membership.js';
 import { covers, mergeSpans, overlap, type Span, sharedBy } from './spans.js';
 import { sampleGapMs, timingErrorMs } from './tolerances.js';
 
@@ -15,17 +15,17 @@ interface QuorumInput {
  * Derives `raft.majorityLost` and `raft.majorityBack` events from the periods in which too few etcd members
  * could vote and API writes stalled.
  */
-export function quorumEvents({ events, failures, memberships, writeOutages }: QuorumInput): Event[] {
+export function deriveQuorumEvents({ events, failures, memberships, writeOutages }: QuorumInput): Event[] {
   const raftActivity = events.filter((event) => is(event, 'raft.followed', 'raft.elected'));
   const nonVotingPeriodsOf = (member: string) =>
     failures
       .filter(({ component }) => component === member)
       .flatMap((failure) => nonVotingPeriods(failure, raftActivity));
-  const spans = perMembership(memberships, (members) =>
+  const spans = collectPerMembership(memberships, (members) =>
     sharedBy(members.map(nonVotingPeriodsOf), Math.ceil(members.length / 2)),
   );
   const quorumFields = { instance: 'the store', subject: 'store/majority', inferred: true } as const;
-  const reference = ({ kind, subject }: Event) => ({ kind, subject });
+  const toReference = ({ kind, subject }: Event) => ({ kind, subject });
   return mergeSpans(spans).flatMap((span) => {
     const outage = writeOutages.findLast((candidate) => overlap(candidate, span));
     // If writes succeeded for a part of the time, etcd still had a quorum, and only history-0 could not reach
@@ -35,12 +35,12 @@ export function quorumEvents({ events, failures, memberships, writeOutages }: Qu
     const downtimes = members.flatMap(nonVotingPeriodsOf).sort((a, b) => b.fromMs - a.fromMs);
     const causes = downtimes
       .filter((downtime) => covers(downtime, span.fromMs))
-      .map(({ onset }) => reference(onset));
+      .map(({ onset }) => toReference(onset));
     const lost = createEvent({ ...quorumFields, kind: 'raft.majorityLost', timeMs: span.fromMs, causes });
     const timeMs = Math.min(span.toMs, outage.toMs);
     if (!Number.isFinite(timeMs)) return [lost];
     const recovery = downtimes.find(({ toMs }) => toMs === timeMs)?.end ?? [];
-    const reasons = [lost, recovery].flat().map(reference);
+    const reasons = [lost, recovery].flat().map(toReference);
     return [lost, createEvent({ ...quorumFields, kind: 'raft.majorityBack', timeMs, causes: reasons })];
   });
 }

@@ -73,7 +73,7 @@ function withSelfReportedPauses(componentEvents: readonly Event[]): Event[] {
   );
   let isReplaced = false;
   const replace = (event: Event): Event[] => {
-    if (event.kind === 'component.stalled') return pauseEvents(event);
+    if (event.kind === 'component.stalled') return toPauseEvents(event);
     const endsReplacedPause = isReplaced && is(event, 'component.answering');
     isReplaced =
       is(event, 'component.silent') && pauses.some((pause) => covers(pause, event.timeMs + sampleGapMs));
@@ -82,7 +82,7 @@ function withSelfReportedPauses(componentEvents: readonly Event[]): Event[] {
   return sortByTime(componentEvents.flatMap(replace));
 }
 
-function pauseEvents(stall: Extract<Event, { kind: 'component.silent' | 'component.stalled' }>): Event[] {
+function toPauseEvents(stall: Extract<Event, { kind: 'component.silent' | 'component.stalled' }>): Event[] {
   const { instance, subject, arrival, untilMs = stall.timeMs } = stall;
   const causes = [fallbackCause('command.mended', subject, timingErrorMs), fallbackCause('component.silent', subject)];
   return [
@@ -127,10 +127,10 @@ function refineUnresponsiveTime(unresponsive: Event, witnesses: readonly Event[]
  */
 function refineExitTime(exit: Event, earlierEvents: readonly Event[], witnesses: readonly Event[]): Event[] {
   if (exit.inferred !== true) {
-    const previous = earlierEvents.findLast((event) => !is(event, 'component.exited'));
+    const previousEvent = earlierEvents.findLast((event) => !is(event, 'component.exited'));
     // In a graceful stop, peers disconnect before the exit, so their reports do not show the exit time.
-    const isGraceful = previous?.kind === 'component.stopping';
-    const range = { fromMs: Math.max(exit.timeMs - timingErrorMs, previous?.timeMs ?? 0), toMs: exit.timeMs };
+    const isGraceful = previousEvent?.kind === 'component.stopping';
+    const range = { fromMs: Math.max(exit.timeMs - timingErrorMs, previousEvent?.timeMs ?? 0), toMs: exit.timeMs };
     const firstWitness = witnesses.find(
       (event) => covers(range, event.timeMs) && (isGraceful ? isExit : sawExit)(event),
     );

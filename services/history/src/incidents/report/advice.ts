@@ -114,7 +114,7 @@ function startAdvice(graph: IncidentGraph, downComponents: readonly string[], is
 export function notesOf(
   assessment: Assessment,
   { cpuShortages }: ClusterModel,
-  recoveredMs: number | undefined,
+  recoveredAtMs: number | undefined,
 ): string[] {
   const { graph, services } = assessment;
   const { startMs, lastMs } = graph;
@@ -124,23 +124,23 @@ export function notesOf(
       ({ name, pods = [], timeMs }) =>
         `${servicesText([name])} switched to ${listText(pods.map(nameOf))} after ${spanText(timeMs - startMs)}.`,
     );
-  const quorum = graph.conditions.find(({ type }) => type === 'noQuorum');
-  if (quorum !== undefined && !graph.has('cluster.ended')) {
+  const quorumLoss = graph.conditions.find(({ type }) => type === 'noQuorum');
+  if (quorumLoss !== undefined && !graph.has('cluster.ended')) {
     notes.push(
-      quorum.closedBy === undefined
+      quorumLoss.closedBy === undefined
         ? 'etcd cannot regain its quorum until a member comes back.'
-        : `etcd had no quorum for ${spanText(quorum.closedBy.timeMs - quorum.openedBy.timeMs)}.`,
+        : `etcd had no quorum for ${spanText(quorumLoss.closedBy.timeMs - quorumLoss.openedBy.timeMs)}.`,
     );
   }
   const repair = findManualRepair(assessment);
-  if (repair !== undefined && repair.timeMs - startMs > lateReportMs && repair.timeMs <= (recoveredMs ?? 0)) {
+  if (repair !== undefined && repair.timeMs - startMs > lateReportMs && repair.timeMs <= (recoveredAtMs ?? 0)) {
     const targetNames = listText(repair.targets.length > 0 ? repair.targets : [repair.instance]);
     notes.push(
       `The recovery had to wait ${spanText(repair.timeMs - startMs)} for ${targetNames} to be brought back.`,
     );
   }
-  notes.push(...splitVoteNotes(graph), ...lateRecoveryNotes(graph, recoveredMs));
-  const period = { fromMs: startMs, toMs: recoveredMs ?? Math.min(lastMs, startMs + longestTimeoutMs) };
+  notes.push(...splitVoteNotes(graph), ...lateRecoveryNotes(graph, recoveredAtMs));
+  const period = { fromMs: startMs, toMs: recoveredAtMs ?? Math.min(lastMs, startMs + longestTimeoutMs) };
   if (!graph.has('machine.overloaded') && cpuShortages.some((shortage) => overlap(shortage, period))) {
     notes.push('The machine was short of CPU time, which slows every step.');
   }
@@ -148,13 +148,13 @@ export function notesOf(
 }
 
 /** Returns a note if the last failed component became ready long after clients were served again. */
-function lateRecoveryNotes({ conditions, startMs }: IncidentGraph, recoveredMs = forever): string[] {
-  const returns = conditions.flatMap(({ type, closedBy }) =>
+function lateRecoveryNotes({ conditions, startMs }: IncidentGraph, recoveredAtMs = forever): string[] {
+  const readyEvents = conditions.flatMap(({ type, closedBy }) =>
     type === 'down' && closedBy !== undefined && is(closedBy, 'component.ready') ? closedBy : [],
   );
-  return sortByTime(returns)
+  return sortByTime(readyEvents)
     .slice(-1)
-    .filter(({ timeMs }) => timeMs > recoveredMs + lateReportMs)
+    .filter(({ timeMs }) => timeMs > recoveredAtMs + lateReportMs)
     .map(({ name, timeMs }) => `${name} was ready again after ${spanText(timeMs - startMs)}.`);
 }
 

@@ -81,11 +81,11 @@ function describeOutage({ api, servedMs }: Assessment, model: ClusterModel): Imp
   const { nowMs } = model.evidence;
   const lengthMs = lengthOf(api.writes, nowMs);
   const includesReads = api.reads.length > 0 && lengthMs - lengthOf(api.reads, nowMs) < simultaneousMs;
-  const relapses = api.writes.slice(1).filter(({ fromMs }) => servedMs !== undefined && fromMs > servedMs);
-  const initialStalls = api.writes.slice(0, api.writes.length - relapses.length);
+  const laterStalls = api.writes.slice(1).filter(({ fromMs }) => servedMs !== undefined && fromMs > servedMs);
+  const initialStalls = api.writes.slice(0, api.writes.length - laterStalls.length);
   const clauses = [
     `API ${includesReads ? 'reads and writes' : 'writes'} stalled for ${durationText(initialStalls, nowMs)}`,
-    relapses.length > 0 && `later for another ${durationText(relapses, nowMs)}`,
+    laterStalls.length > 0 && `later for another ${durationText(laterStalls, nowMs)}`,
     isProlonged(api, model) && 'then longer because of the next failure',
   ];
   return { subject, severity: 'down', lengthMs, text: clauses.filter(Boolean).join(', and ') };

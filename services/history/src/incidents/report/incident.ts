@@ -26,7 +26,7 @@ const subjectsMax = 100;
 export type Report = Omit<Incident, 'id' | 'gaps'>;
 
 /** Converts the assessment of an incident to the report that is archived and shown to users. */
-export function reportOf(assessment: Assessment, model: ClusterModel): Report {
+export function buildReport(assessment: Assessment, model: ClusterModel): Report {
   const { graph, progress, state, servedMs } = assessment;
   const { title, failure } = headlineOf(assessment);
   const steps = buildTimelineSteps(assessment);
@@ -68,13 +68,13 @@ function effectOf(assessment: Assessment, model: ClusterModel): Omit<Effect, 'fa
   const affectedServices = new Set(services.map(({ measured }) => `service/${measured.service}`));
   // Rank the Services that this incident affected first, then others that were down, then those observed to
   // be up.
-  const priority = (port: TargetStates) =>
+  const priorityOf = (port: TargetStates) =>
     affectedServices.has(port.target)
       ? 4
       : 2 * Math.sign(spansIn(port, 'down').length) + Math.sign(spansIn(port, 'up').length);
   const ports = observed.services
     .flatMap((service) => service.ports)
-    .sort((a, b) => priority(b) - priority(a));
+    .sort((a, b) => priorityOf(b) - priorityOf(a));
   return {
     ...describeImpact(assessment, model),
     noWrites: limitIntervals(api.writes),

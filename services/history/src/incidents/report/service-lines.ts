@@ -95,8 +95,8 @@ function describeOutage(impact: ServiceImpact, nowMs: number): ImpactLine {
   const lengthMs = lengthOf(down, nowMs);
   if (lengthMs < 1)
     return { subject, severity: 'degraded', text: `${subject} had a brief failure: ${findings}` };
-  const partial = sharedBy([ports.flatMap(({ spans }) => spans.filter(({ isPartial }) => isPartial)), down]);
-  const totalMs = lengthMs - lengthOf(partial, nowMs);
+  const partialSpans = sharedBy([ports.flatMap(({ spans }) => spans.filter(({ isPartial }) => isPartial)), down]);
+  const totalMs = lengthMs - lengthOf(partialSpans, nowMs);
   // Samples at the edges of an outage contain successes too.
   const isDegraded = lengthMs - totalMs > Math.min(2 * sampleGapMs, totalMs);
   const duration = durationText(down, nowMs);
@@ -181,7 +181,7 @@ export function serviceCaveats(assessment: Assessment, nowMs: number): string[] 
   const userServices = observed.services.filter(({ service }) => !(service in builtInNames));
   const unharmed = userServices.filter(({ outages }) => outages.length === 0);
   const idleServices = unharmed.flatMap(({ service, hasTraffic }) => (hasTraffic ? [] : service));
-  const retried = observed.services.reduce((sum, service) => sum + service.retried, 0);
+  const retryCount = observed.services.reduce((sum, service) => sum + service.retried, 0);
   const upperBounds = services
     .filter(({ possiblyDown }) => lengthOf(possiblyDown, nowMs) >= 2 * simultaneousMs)
     .slice(0, upperBoundsMax)
@@ -191,7 +191,7 @@ export function serviceCaveats(assessment: Assessment, nowMs: number): string[] 
     });
   return [
     ...upperBounds,
-    retried > 0 && `kube-proxy retried ${pluralize(retried, 'connection')} that Kubernetes would have failed`,
+    retryCount > 0 && `kube-proxy retried ${pluralize(retryCount, 'connection')} that Kubernetes would have failed`,
     idleServices.length > 0 && `No traffic to ${servicesText(idleServices)} was observed`,
     userServices.length + services.length + failedChecks.length === 0 && 'No Service traffic was observed',
     unharmed.some(({ hasTraffic }) => hasTraffic) &&

@@ -28,21 +28,21 @@ export interface Checkpoint {
   readonly evidenceFromMs: number;
   readonly retainedEvidence: RetainedEvidence;
   /** Retained items that belong to no tracked incident, but whose removal would have changed a report. */
-  readonly pinned: readonly (readonly EvidenceItem[])[];
-  readonly past?: PastStates;
+  readonly pinnedBatches: readonly (readonly EvidenceItem[])[];
+  readonly pastStates?: PastStates;
 }
 
 export function emptyCheckpoint(atMs: number): Checkpoint {
   const retainedEvidence = { records: [], services: [] };
-  return { originMs: atMs, atMs, evidenceFromMs: atMs - longestTimeoutMs, retainedEvidence, pinned: [] };
+  return { originMs: atMs, atMs, evidenceFromMs: atMs - longestTimeoutMs, retainedEvidence, pinnedBatches: [] };
 }
 
 /**
- * `recent` is the evidence since `evidenceFromMs`. The result omits the incidents that could no longer change
+ * `recentEvidence` is the evidence since `evidenceFromMs`. The result omits the incidents that could no longer change
  * at the time of the checkpoint.
  */
-export function analyzeFrom({ retainedEvidence, past, atMs }: Checkpoint, recent: Evidence): Analysis {
-  return analyzeAfter(atMs, withRetained(retainedEvidence, recent), past);
+export function analyzeFrom({ retainedEvidence, pastStates, atMs }: Checkpoint, recentEvidence: Evidence): Analysis {
+  return analyzeAfter(atMs, withRetained(retainedEvidence, recentEvidence), pastStates);
 }
 
 function analyzeAfter(atMs: number, evidence: Evidence, past: PastStates | undefined): Analysis {
@@ -66,25 +66,25 @@ export function advanceCheckpoint(previous: Checkpoint, analysis: Analysis, atMs
   const past = pastStatesOf(analysis.measurements, { fromMs: oldestMs, toMs: atMs });
   const expectedConclusions = serializeConclusions(analysis, tracked, atMs);
   const requiredItems = findNeededItems(analysis, tracked, evidenceFromMs);
-  const wasPinned = new Set(previous.pinned.flat());
+  const wasPinned = new Set(previous.pinnedBatches.flat());
   let { evidence } = analysis.model;
   const removableItems = new Set(itemsBefore(evidence, evidenceFromMs).filter((item) => !requiredItems.has(item)));
-  const [retried = [], ...pinned] = previous.pinned.map((batch) => batch.filter((item) => removableItems.has(item)));
-  for (const batch of [retried, [...removableItems].filter((item) => !wasPinned.has(item))]) {
+  const [retriedBatch = [], ...pinnedBatches] = previous.pinnedBatches.map((batch) => batch.filter((item) => removableItems.has(item)));
+  for (const batch of [retriedBatch, [...removableItems].filter((item) => !wasPinned.has(item))]) {
     if (batch.length === 0) continue;
-    const reduced = withoutItems(evidence, new Set(batch));
-    const trial = analyzeAfter(atMs, reduced, past);
-    if (serializeConclusions(trial, trial.incidents, atMs) === expectedConclusions) evidence = reduced;
-    else pinned.push(batch);
+    const reducedEvidence = withoutItems(evidence, new Set(batch));
+    const trial = analyzeAfter(atMs, reducedEvidence, past);
+    if (serializeConclusions(trial, trial.incidents, atMs) === expectedConclusions) evidence = reducedEvidence;
+    else pinnedBatches.push(batch);
   }
   evidence = withShorterCrashLoops(evidence, {
     records: analysis.model.evidence.records,
     tracked,
     beforeMs: evidenceFromMs,
-    analyze: (reduced) => analyzeAfter(atMs, reduced, past),
+    analyze: (reducedEvidence) => analyzeAfter(atMs, reducedEvidence, past),
   });
   const retainedEvidence = selectRetained(evidence, { fromMs: oldestMs, toMs: evidenceFromMs });
-  return { originMs: previous.originMs, atMs, evidenceFromMs, retainedEvidence, pinned, past: shortened(past) };
+  return { originMs: previous.originMs, atMs, evidenceFromMs, retainedEvidence, pinnedBatches, pastStates: shortened(past) };
 }
 
 /** Serializes the reports and the cluster state after `atMs`, so that two analyses can be compared. */

@@ -30,26 +30,26 @@ export function withShorterCrashLoops(evidence: Evidence, context: Context): Evi
   const unchanged = { ...evidence, omissions: currentOmissions.flatMap((omission) => omission ?? []) };
   const middles = tracked.map((incident) => removableMiddleOf(incident, context));
   if (middles.every((middle) => middle === undefined)) return unchanged;
-  const reduced = withoutItems(evidence, new Set(middles.flatMap((middle) => middle?.items ?? [])));
-  const planned = middles.flatMap((middle, index) => middle?.omission ?? currentOmissions[index] ?? []);
-  const trial = analyze({ ...reduced, omissions: planned }).incidents;
+  const reducedEvidence = withoutItems(evidence, new Set(middles.flatMap((middle) => middle?.items ?? [])));
+  const plannedOmissions = middles.flatMap((middle, index) => middle?.omission ?? currentOmissions[index] ?? []);
+  const trial = analyze({ ...reducedEvidence, omissions: plannedOmissions }).incidents;
   if (trial.length !== tracked.length) return unchanged;
   const omissions: Omission[] = [];
   for (const [index, originalIncident] of tracked.entries()) {
     const trialIncident = trial[index];
     if (trialIncident === undefined || statusOf(trialIncident) !== statusOf(originalIncident)) return unchanged;
     const { omission } = trialIncident.assessment.graph;
-    const removed = originalIncident.incident.stepCount - trialIncident.incident.stepCount;
+    const removedCount = originalIncident.incident.stepCount - trialIncident.incident.stepCount;
     const hidesImpact = `${originalIncident.incident.effect?.impact}` !== `${trialIncident.incident.effect?.impact}`;
     if (omission !== undefined) {
       omissions.push({
         ...omission,
-        stepCount: omission.stepCount + removed,
+        stepCount: omission.stepCount + removedCount,
         hidesImpact: omission.hidesImpact || hidesImpact,
       });
-    } else if (removed !== 0 || hidesImpact) return unchanged;
+    } else if (removedCount !== 0 || hidesImpact) return unchanged;
   }
-  return { ...reduced, omissions };
+  return { ...reducedEvidence, omissions };
 }
 
 function statusOf({ marks, incident: { title, state, startMs, lastMs, open } }: Tracked): string {

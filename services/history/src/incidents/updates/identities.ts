@@ -18,10 +18,10 @@ export async function applyUpdate(archive: IncidentArchive, { incidents, originM
   const candidates = archivedEntries.filter(
     ({ summary, finalMs = forever }) => summary.startMs >= originMs && finalMs >= atMs,
   );
-  const recent = incidents.filter(({ incident }) => incident.startMs >= originMs);
-  const matches = matchToEntries(recent, candidates);
+  const recentIncidents = incidents.filter(({ incident }) => incident.startMs >= originMs);
+  const matches = matchToEntries(recentIncidents, candidates);
   const ids = new Map<ExplainedIncident, number>();
-  for (const explainedIncident of recent) {
+  for (const explainedIncident of recentIncidents) {
     const { incident, marks, finalMs } = explainedIncident;
     const entry = matches.get(explainedIncident);
     // Do not recreate an expired incident. Its steps may still exist, because they are deleted one log
@@ -36,7 +36,7 @@ export async function applyUpdate(archive: IncidentArchive, { incidents, originM
   }
   const matchedEntries = new Set(matches.values());
   for (const entry of candidates.filter((candidate) => !matchedEntries.has(candidate) && !isLegacy(candidate))) {
-    const successor = successorOf(entry, recent);
+    const successor = successorOf(entry, recentIncidents);
     const mergedInto = successor && ids.get(successor);
     const isUnchanged = !isNotWithdrawn(entry) && (mergedInto ?? entry.mergedInto) === entry.mergedInto;
     const lastReport = isUnchanged ? undefined : await archive.read(entry.summary.id);

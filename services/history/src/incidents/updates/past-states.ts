@@ -39,7 +39,7 @@ export function pastStatesOf(
   };
 }
 
-export function shortened(past: PastStates): PastStates {
+export function shortened(pastStates: PastStates): PastStates {
   const shorten = (states: TargetStates): TargetStates =>
     states.spans.length <= spansMax
       ? states
@@ -51,17 +51,17 @@ export function shortened(past: PastStates): PastStates {
           })),
         };
   return {
-    untilMs: past.untilMs,
-    api: shorten(past.api),
-    gateways: past.gateways.map(shorten),
-    ports: past.ports.map(shorten),
-    blindSpots: past.blindSpots.slice(-spansMax),
+    untilMs: pastStates.untilMs,
+    api: shorten(pastStates.api),
+    gateways: pastStates.gateways.map(shorten),
+    ports: pastStates.ports.map(shorten),
+    blindSpots: pastStates.blindSpots.slice(-spansMax),
   };
 }
 
-/** Combines the stored states before `past.untilMs` with the new measurements after that time. */
-export function withPastStates(past: PastStates, measurements: Measurements): Measurements {
-  const laterPeriod = { fromMs: past.untilMs, toMs: forever };
+/** Combines the stored states before `pastStates.untilMs` with the new measurements after that time. */
+export function withPastStates(pastStates: PastStates, measurements: Measurements): Measurements {
+  const laterPeriod = { fromMs: pastStates.untilMs, toMs: forever };
   const unobserved: StateSpan[] = [{ ...laterPeriod, state: 'not-observed', evidence: [] }];
   const appendCurrent = (earlierStates: TargetStates, currentStates: TargetStates | undefined): TargetStates => ({
     ...earlierStates,
@@ -84,16 +84,16 @@ export function withPastStates(past: PastStates, measurements: Measurements): Me
       },
     );
   };
-  const pastPorts = Multimap.of(past.ports, ({ target }) => [target]);
+  const pastPorts = Multimap.of(pastStates.ports, ({ target }) => [target]);
   return {
     ...measurements,
-    api: appendCurrent(past.api, measurements.api),
-    gateways: mergeTargets(past.gateways, measurements.gateways).sort((a, b) => b.target.localeCompare(a.target)),
+    api: appendCurrent(pastStates.api, measurements.api),
+    gateways: mergeTargets(pastStates.gateways, measurements.gateways).sort((a, b) => b.target.localeCompare(a.target)),
     services: measurements.services.map((service) => ({
       ...service,
       ports: mergeTargets(pastPorts.list(`service/${service.service}`), service.ports),
     })),
-    blindSpots: [...past.blindSpots, ...measurements.blindSpots.filter(({ toMs }) => toMs >= past.untilMs)],
+    blindSpots: [...pastStates.blindSpots, ...measurements.blindSpots.filter(({ toMs }) => toMs >= pastStates.untilMs)],
   };
 }
 

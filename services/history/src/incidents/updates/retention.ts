@@ -72,39 +72,39 @@ export function selectRetained(evidence: Evidence, { fromMs, toMs }: Span): Reta
   return { ...oldEvidence, services, omissions: evidence.omissions };
 }
 
-export function withRetained(retainedEvidence: RetainedEvidence, recent: Evidence): Evidence {
-  const services = new Map(recent.services.map((service) => [service.service, service]));
+export function withRetained(retainedEvidence: RetainedEvidence, recentEvidence: Evidence): Evidence {
+  const services = new Map(recentEvidence.services.map((service) => [service.service, service]));
   for (const oldService of retainedEvidence.services) {
     const current = services.get(oldService.service);
     services.set(oldService.service, current === undefined ? oldService : mergeService(oldService, current));
   }
   return {
-    ...recent,
+    ...recentEvidence,
     omissions: retainedEvidence.omissions,
-    records: retainedEvidence.records.concat(recent.records),
-    apiConnections: mergeConnectionCounts(retainedEvidence.apiConnections, recent.apiConnections),
+    records: retainedEvidence.records.concat(recentEvidence.records),
+    apiConnections: mergeConnectionCounts(retainedEvidence.apiConnections, recentEvidence.apiConnections),
     services: [...services.values()],
   };
 }
 
 function mergeConnectionCounts(
   oldSamples: readonly ConnectionCount[] = [],
-  recent: readonly ConnectionCount[] = [],
+  recentSamples: readonly ConnectionCount[] = [],
 ): ConnectionCount[] {
-  return oldSamples.concat(recent).sort((a, b) => a.fromMs - b.fromMs);
+  return oldSamples.concat(recentSamples).sort((a, b) => a.fromMs - b.fromMs);
 }
 
-function mergeService(oldService: ServiceAvailability, recent: ServiceAvailability): ServiceAvailability {
-  const points = <Point extends { readonly timeMs: number }>(
+function mergeService(oldService: ServiceAvailability, recentService: ServiceAvailability): ServiceAvailability {
+  const mergePoints = <Point extends { readonly timeMs: number }>(
     earlier: readonly Point[] = [],
     later: readonly Point[] = [],
   ): Point[] => earlier.filter(({ timeMs }) => timeMs < (later[0]?.timeMs ?? forever)).concat(later);
   return {
-    ...recent,
-    endpoints: points(oldService.endpoints, recent.endpoints),
-    backends: points(oldService.backends, recent.backends),
-    connections: mergeConnectionCounts(oldService.connections, recent.connections),
-    observations: mergeConnectionCounts(oldService.observations, recent.observations),
+    ...recentService,
+    endpoints: mergePoints(oldService.endpoints, recentService.endpoints),
+    backends: mergePoints(oldService.backends, recentService.backends),
+    connections: mergeConnectionCounts(oldService.connections, recentService.connections),
+    observations: mergeConnectionCounts(oldService.observations, recentService.observations),
   };
 }
 

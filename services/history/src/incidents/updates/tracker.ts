@@ -37,7 +37,7 @@ interface Change {
   /** The earliest time of the new evidence. */
   readonly changedSinceMs: number;
   /** An earlier time at which no incident was in progress. No older checkpoint is needed. */
-  readonly quietMs: number;
+  readonly quietAtMs: number;
 }
 
 /** Whether evidence with this time may be too old for the latest checkpoint. */
@@ -64,9 +64,9 @@ export class IncidentTracker {
   }
 
   /** Returns the latest checkpoint that the change cannot affect. */
-  startingPoint({ changedSinceMs, quietMs }: Change): Checkpoint {
+  startingPoint({ changedSinceMs, quietAtMs }: Change): Checkpoint {
     const latest = this.#checkpoints.findLast(({ atMs }) => atMs + detectionMs <= changedSinceMs);
-    return latest !== undefined && latest.atMs >= quietMs ? latest : emptyCheckpoint(quietMs);
+    return latest !== undefined && latest.atMs >= quietAtMs ? latest : emptyCheckpoint(quietAtMs);
   }
 
   /** Discards the checkpoints that retain expired records, so that the disk limit also bounds the memory. */
@@ -88,8 +88,8 @@ export class IncidentTracker {
       const untilMs = Math.min(nowMs, sliceEndMs(recordTimes, checkpoint.atMs + checkpointLagMs));
       const isLastSlice = untilMs === nowMs;
       records = records.filter(({ timeMs }) => timeMs >= sinceMs);
-      const recent = { ...(await this.#source.surroundings({ sinceMs, untilMs })), records, nowMs };
-      const analysis = analyzeFrom(checkpoint, isLastSlice ? recent : evidenceAsOf(untilMs, recent));
+      const recentEvidence = { ...(await this.#source.surroundings({ sinceMs, untilMs })), records, nowMs };
+      const analysis = analyzeFrom(checkpoint, isLastSlice ? recentEvidence : evidenceAsOf(untilMs, recentEvidence));
       recordCount += analysis.model.evidence.records.length;
       const atMs = untilMs - checkpointLagMs;
       for (const { assessment: _assessment, ...explained } of analysis.incidents) {
@@ -123,6 +123,6 @@ function evidenceAsOf(nowMs: number, evidence: Evidence): Evidence {
 }
 
 function thinned(checkpoints: readonly Checkpoint[], nowMs: number): Checkpoint[] {
-  const ranks = checkpoints.map(({ atMs }) => Math.floor(Math.log2(nowMs - atMs)));
-  return checkpoints.filter((_, index) => index === ranks.length - 1 || ranks[index] !== ranks[index - 1]);
+  const ageBuckets = checkpoints.map(({ atMs }) => Math.floor(Math.log2(nowMs - atMs)));
+  return checkpoints.filter((_, index) => index === ageBuckets.length - 1 || ageBuckets[index] !== ageBuckets[index - 1]);
 }

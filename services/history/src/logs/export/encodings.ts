@@ -8,11 +8,11 @@ export interface Encoding {
   /** Returns an ExportLogsServiceRequest. */
   encodeRequest(resourceLogs: readonly ResourceLogs[]): string | Uint8Array;
   /** Returns the number of rejected lines in an ExportLogsServiceResponse, or 0 if it cannot be parsed. */
-  rejected(response: Uint8Array): number;
+  readRejectedCount(response: Uint8Array): number;
 }
 
-const partialSuccess = message({ rejectedLogRecords: int(1) });
-const response = message({ partialSuccess: packedReader(1, () => partialSuccess) });
+const partialSuccessSchema = message({ rejectedLogRecords: int(1) });
+const responseSchema = message({ partialSuccess: packedReader(1, () => partialSuccessSchema) });
 
 export const encodings: Readonly<Record<'http/protobuf' | 'http/json', Encoding>> = {
   'http/protobuf': {
@@ -22,12 +22,12 @@ export const encodings: Readonly<Record<'http/protobuf' | 'http/json', Encoding>
       writeEach(writer, 1, resourceLogs, writeResourceLogs);
       return writer.finish();
     },
-    rejected: (reply) => parseRejectedCount(() => response.decode(reply)),
+    readRejectedCount: (reply) => parseRejectedCount(() => responseSchema.decode(reply)),
   },
   'http/json': {
     contentType: 'application/json',
     encodeRequest: (resourceLogs) => JSON.stringify({ resourceLogs }),
-    rejected: (response) => parseRejectedCount(() => JSON.parse(new TextDecoder().decode(response))),
+    readRejectedCount: (response) => parseRejectedCount(() => JSON.parse(new TextDecoder().decode(response))),
   },
 };
 
@@ -98,6 +98,6 @@ function writeEach<T>(
   for (const value of values.toReversed()) {
     const sizeBefore = writer.size;
     write(writer, value);
-    writer.prefix(field, writer.size - sizeBefore);
+    writer.writePrefix(field, writer.size - sizeBefore);
   }
 }

@@ -2,7 +2,7 @@ import { type Counter, readExportSettings, type OtlpPost, createOtlpClient } fro
 import { waitForAbort, DiskError } from '@kubelab/world';
 import type { RecorderContext } from '../../recorder.js';
 import { type FollowResult, readLinesAfter, formatPosition, parsePosition } from '../follow.js';
-import { Pace } from '../pace.js';
+import { TimeSlicer } from '../pace.js';
 import { Scanner } from '../scanner.js';
 import { selectAll } from '../selection.js';
 import type { LogOffset, LogStore } from '../store.js';
@@ -105,7 +105,7 @@ class Exporter {
       (log.segments()[0]?.number ?? 0) > (this.#offsets[index]?.segment ?? 0) + 1;
     if (store.parts.some(isBehind)) this.#reportOverrun();
     try {
-      const scanner = new Scanner(selectAll, new Pace(world, new AbortController().signal));
+      const scanner = new Scanner(selectAll, new TimeSlicer(world, new AbortController().signal));
       const { lines, offsets } = await readLinesAfter(store, scanner, this.#offsets, batchLimits);
       if (lines.length > 0 && !(await this.#deliver(lines))) return false;
       this.#offsets = offsets;
@@ -126,12 +126,12 @@ class Exporter {
     for (let backoffMs = backoffMinMs; !stopping.aborted; backoffMs = Math.min(2 * backoffMs, backoffMaxMs)) {
       const response = await post(request, stopping);
       if ('body' in response || !response.isRetryable) {
-        const rejected =
-          'body' in response ? Math.min(lines.length, encoding.rejected(response.body)) : lines.length;
-        this.#exportedCounter.add({ error_type: '' }, lines.length - rejected);
-        if (rejected === 0) this.#isFailing = false;
+        const rejectedCount =
+          'body' in response ? Math.min(lines.length, encoding.readRejectedCount(response.body)) : lines.length;
+        this.#exportedCounter.add({ error_type: '' }, lines.length - rejectedCount);
+        if (rejectedCount === 0) this.#isFailing = false;
         else {
-          this.#exportedCounter.add({ error_type: 'rejected' }, rejected);
+          this.#exportedCounter.add({ error_type: 'rejected' }, rejectedCount);
           this.#warnOnce(response.problem, 'the OTLP receiver rejects log lines; they are not sent again');
         }
         return true;

@@ -68,10 +68,10 @@ async function sendNewLines(
   tails: Map<string, Tail>,
 ): Promise<void> {
   const send = (head: KubeletMessage, payload = noBytes) => stream.send({ head, payload });
-  const present = new Set<string>();
+  const existingIds = new Set<string>();
   for (const { id: uid, namespace, name } of await runtime.ListPodSandbox())
     for (const { id, name: container, attempt: restarts } of await runtime.ListContainers(uid)) {
-      present.add(id);
+      existingIds.add(id);
       const pod = podOf(`${namespace}/${name}`);
       if (tails.has(id) || pod === undefined) continue;
       tails.set(id, {
@@ -95,7 +95,7 @@ async function sendNewLines(
       const batchSummary = { fromMs: Math.min(...times), toMs: Math.max(...times), dropped: Math.max(0, -startIndex) };
       send({ type: 'lines', id, origin, cursor: tail.cursor, ...batchSummary }, Buffer.from(formattedLines.join('')));
     }
-    if (present.has(id)) continue;
+    if (existingIds.has(id)) continue;
     send({ type: 'end', id });
     tails.delete(id);
   }

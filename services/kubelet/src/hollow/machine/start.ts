@@ -3,7 +3,7 @@ import { type ComponentConfig, nodeFaultService, type RunningComponent } from '@
 import { type MaybeLive, noBytes, serveWire, type WireService } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { Backoff } from '../../pod/containers/backoff.js';
-import { podDns } from '../../pod/sources/dns.js';
+import { buildPodDns } from '../../pod/sources/dns.js';
 import { PodSyncLoop } from '../../pod/sync-loop.js';
 import { TimingWheel } from '../../runtime/hollow/timing-wheel.js';
 import { httpEndpointHandler } from '../../streaming/pages.js';
@@ -51,7 +51,7 @@ export async function startKubeletOn(
     backoff: new Backoff(config.containerRestartBackoffMs),
     allocatable: capacity,
     manifestDirectory: undefined,
-    dnsOf: async (pod) => podDns(pod, machine.clusterDns, ''),
+    dnsOf: async (pod) => buildPodDns(pod, machine.clusterDns, ''),
     simulatedVolumes: (pod, sources) => setUpSimulatedVolumes(machine, pod, sources),
     readSimulatedVolume: async (directory, path) => machine.readFile?.(`${directory}/${path}`),
   });
@@ -75,7 +75,7 @@ export async function startKubeletOn(
   return {
     address: server.address,
     role: () => 'serving',
-    ready: () => podSyncLoop.synced && heartbeat.registered,
+    ready: () => podSyncLoop.synced && heartbeat.allRegistered,
     stop: async () => {
       for (const component of [heartbeat, wheel, events, sampling]) component.stop();
       await podSyncLoop.stop();

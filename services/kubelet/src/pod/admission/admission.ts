@@ -24,7 +24,7 @@ export interface AdmissionDependencies {
   /** The Node whose labels a pod must match. If undefined, labels are not checked. */
   readonly nodeName?: string;
   /** Whether the node rejects new pods because it is shutting down. */
-  readonly rejects?: () => boolean;
+  readonly isShuttingDown?: () => boolean;
   readonly events: Pick<EventRecorder, 'record'>;
 }
 
@@ -52,17 +52,17 @@ export class Admission {
    */
   async admit(pod: Pod, podState: PodSyncState): Promise<void> {
     if (podState.failure !== undefined) return;
-    const problem = await this.#tryAllocate(pod);
+    const rejection = await this.#tryAllocate(pod);
     // The pod may have been evicted in the meantime.
-    if (problem === undefined || podState.failure !== undefined) return;
-    const { reason, message } = problem;
+    if (rejection === undefined || podState.failure !== undefined) return;
+    const { reason, message } = rejection;
     this.#dependencies.events.record(pod, { type: 'Warning', reason, message, trace: podState.trace });
     podState.failure = { reason, message: `Pod was rejected: ${message}`, graceMs: 0 };
   }
 
   async #tryAllocate(pod: Pod): Promise<Rejection | undefined> {
-    const { runtime, allocations, rejects } = this.#dependencies;
-    if (rejects?.() === true) return { reason: 'NodeShutdown', message: shutdownMessages.rejected };
+    const { runtime, allocations, isShuttingDown } = this.#dependencies;
+    if (isShuttingDown?.() === true) return { reason: 'NodeShutdown', message: shutdownMessages.rejected };
     if (allocations.has(pod)) return undefined;
     if ((pod.spec?.os?.name ?? 'linux') !== 'linux')
       return {
@@ -76,12 +76,12 @@ export class Admission {
       if (runningPod !== undefined) allocations.adopt(runningPod);
     }
     // No other pod can be admitted between the check and the allocation, because both are synchronous.
-    const problem =
+    const rejection =
       (isCritical(pod) ? undefined : this.#shortage(pod)) ??
       (matchesNode ? undefined : predicateRejection('NodeAffinity')) ??
       (this.#areHostPortsFree(pod) ? undefined : predicateRejection('NodePorts'));
-    if (problem === undefined) allocations.adopt(pod);
-    return problem;
+    if (rejection === undefined) allocations.adopt(pod);
+    return rejection;
   }
 
   /** Reads the Node from the API, because a pod may be bound right after a change of the labels. */

@@ -29,7 +29,7 @@ interface Allocation {
   readonly key: string;
   readonly containers: ReadonlyMap<string, Resources>;
   readonly used: PodRequests;
-  readonly pending: ResizeProblem | undefined;
+  readonly pendingResize: ResizeProblem | undefined;
 }
 
 export interface PodRequests {
@@ -46,15 +46,15 @@ const restartContainerPolicy = 'RestartContainer';
 export class Allocations {
   readonly #allocatable: Allocatable;
   readonly #allocationsByUid = new Map<string, Allocation>();
-  readonly #retry: (key: string) => void;
+  readonly #requeue: (key: string) => void;
 
   /**
-   * `retry` is called for each pod with a Deferred resize when another pod's allocation changes or is
+   * `requeue` is called for each pod with a Deferred resize when another pod's allocation changes or is
    * released.
    */
-  constructor(allocatable: Allocatable, retry: (key: string) => void) {
+  constructor(allocatable: Allocatable, requeue: (key: string) => void) {
     this.#allocatable = allocatable;
-    this.#retry = retry;
+    this.#requeue = requeue;
   }
 
   /**
@@ -68,21 +68,21 @@ export class Allocations {
     const differsFromAllocation = ({ name: containerName, resources = {} }: Container) =>
       !deepEqual(currentAllocation.containers.get(containerName) ?? {}, resources);
     if (!resizableContainers(pod).some(differsFromAllocation)) {
-      this.#allocationsByUid.set(uid, currentAllocation.pending === undefined ? currentAllocation : { ...currentAllocation, pending: undefined });
+      this.#allocationsByUid.set(uid, currentAllocation.pendingResize === undefined ? currentAllocation : { ...currentAllocation, pendingResize: undefined });
       return pod;
     }
     const otherPodRequests = [...this.#allocationsByUid]
       .filter(([otherUid]) => otherUid !== uid)
       .map(([, allocation]) => allocation.used);
-    const pending = isStaticPod(pod)
+    const pendingResize = isStaticPod(pod)
       ? infeasibleProblem('In-place resize of static-pods is not supported')
-      : resizeProblem(podRequestsOf(pod), { otherPodRequests, allocatable: this.#allocatable });
-    if (pending !== undefined) {
-      this.#allocationsByUid.set(uid, { ...currentAllocation, pending });
+      : findResizeProblem(podRequestsOf(pod), { otherPodRequests, allocatable: this.#allocatable });
+    if (pendingResize !== undefined) {
+      this.#allocationsByUid.set(uid, { ...currentAllocation, pendingResize });
       return withAmounts(pod, currentAllocation.containers);
     }
-    this.#allocationsByUid.set(uid, { key, containers: amountsOf(pod), used: podRequestsOf(pod), pending: undefined });
-    this.#retryWaiting(uid);
+    this.#allocationsByUid.set(uid, { key, containers: amountsOf(pod), used: podRequestsOf(pod), pendingResize: undefined });
+    this.#requeueDeferred(uid);
     return pod;
   }
 
@@ -101,23 +101,23 @@ export class Allocations {
     for (const [uid, { key, used }] of this.#allocationsByUid) yield { uid, key, used };
   }
 
-  pendingOf(uid: string): ResizeProblem | undefined {
-    return this.#allocationsByUid.get(uid)?.pending;
+  pendingResizeOf(uid: string): ResizeProblem | undefined {
+    return this.#allocationsByUid.get(uid)?.pendingResize;
   }
 
   /** Releases the amounts of a pod that no longer runs. Idempotent. */
   release(uid: string): void {
-    if (this.#allocationsByUid.delete(uid)) this.#retryWaiting(uid);
+    if (this.#allocationsByUid.delete(uid)) this.#requeueDeferred(uid);
   }
 
   #initialAllocation(pod: Pod, key: string): Allocation {
     const containers = reportedAmounts(pod);
-    return { key, containers, used: podRequestsOf(withAmounts(pod, containers)), pending: undefined };
+    return { key, containers, used: podRequestsOf(withAmounts(pod, containers)), pendingResize: undefined };
   }
 
-  #retryWaiting(excludedUid: string): void {
-    for (const [uid, { key, pending }] of this.#allocationsByUid)
-      if (uid !== excludedUid && pending?.reason === 'Deferred') this.#retry(key);
+  #requeueDeferred(excludedUid: string): void {
+    for (const [uid, { key, pendingResize }] of this.#allocationsByUid)
+      if (uid !== excludedUid && pendingResize?.reason === 'Deferred') this.#requeue(key);
   }
 }
 
@@ -131,7 +131,7 @@ export function allocatableAmount(allocatable: Allocatable, name: string): numbe
 }
 
 /** Returns undefined if the node has room. Resources that are not in `allocatable` are unlimited. */
-export function resizeProblem(
+export function findResizeProblem(
   requests: PodRequests,
   node: { readonly otherPodRequests: readonly PodRequests[]; readonly allocatable: Allocatable },
 ): ResizeProblem | undefined {
@@ -196,7 +196,7 @@ function amountsOf(pod: Pod): ReadonlyMap<string, Resources> {
  */
 function reportedAmounts(pod: Pod): ReadonlyMap<string, Resources> {
   const { containerStatuses = [], initContainerStatuses = [] } = pod.status ?? {};
-  const reported = new Map(
+  const statusesByName = new Map(
     [...initContainerStatuses, ...containerStatuses].map((containerStatus) => [
       containerStatus.name,
       containerStatus,
@@ -205,7 +205,7 @@ function reportedAmounts(pod: Pod): ReadonlyMap<string, Resources> {
   return new Map(
     resizableContainers(pod).map(({ name, resources = {} }) => {
       if (name === wholePod) return [name, pod.status?.resources ?? resources];
-      const { allocatedResources, resources: actuated } = reported.get(name) ?? {};
+      const { allocatedResources, resources: actuated } = statusesByName.get(name) ?? {};
       if (allocatedResources === undefined || actuated === undefined) return [name, resources];
       const { limits: _desired, ...otherFields } = resources;
       const limits = actuated.limits === undefined ? {} : { limits: actuated.limits };
@@ -242,17 +242,17 @@ function withAmounts(pod: Pod, amounts: ReadonlyMap<string, Resources>): Pod {
  */
 export function actuatedFromStatus(pod: Pod, container: Container): Resources {
   const { containerStatuses = [], initContainerStatuses = [] } = pod.status ?? {};
-  const reported = [...initContainerStatuses, ...containerStatuses].find(
+  const reportedStatus = [...initContainerStatuses, ...containerStatuses].find(
     ({ name }) => name === container.name,
   );
-  return reported?.resources ?? container.resources ?? {};
+  return reportedStatus?.resources ?? container.resources ?? {};
 }
 
 /**
  * Returns how a container gets its allocated amounts: by an update while it runs, or by a
  * restart if its resizePolicy says so.
  */
-export function resizeStep(container: Container, actuated: Resources): 'none' | 'update' | 'restart' {
+export function chooseResizeStep(container: Container, actuated: Resources): 'none' | 'update' | 'restart' {
   const changedResources = ['cpu', 'memory'].filter((name) =>
     (['limits', 'requests'] as const).some((kind) => {
       const [allocatedAmount, actuatedAmount] = [container.resources?.[kind]?.[name], actuated[kind]?.[name]];
@@ -261,23 +261,23 @@ export function resizeStep(container: Container, actuated: Resources): 'none' | 
   );
   if (changedResources.length === 0) return 'none';
   const policies = container.resizePolicy ?? [];
-  const restarts = policies.some(
+  const needsRestart = policies.some(
     (policy) => policy.restartPolicy === restartContainerPolicy && changedResources.includes(policy.resourceName),
   );
-  return restarts ? 'restart' : 'update';
+  return needsRestart ? 'restart' : 'update';
 }
 
-/** Like `resizeStep`, but also considers the pod's limits, which apply to containers that set no limits. */
-export function resizeStepInPod(
+/** Like `chooseResizeStep`, but also considers the pod's limits, which apply to containers that set no limits. */
+export function chooseResizeStepInPod(
   pod: Pod,
   container: Container,
   actuated: { readonly container: Resources; readonly pod: Resources },
-): ReturnType<typeof resizeStep> {
+): ReturnType<typeof chooseResizeStep> {
   const limits = { ...actuated.pod.limits, ...actuated.container.limits };
-  const step = resizeStep(withPodLimits(pod, container), { ...actuated.container, limits });
+  const step = chooseResizeStep(withPodLimits(pod, container), { ...actuated.container, limits });
   if (step !== 'none') return step;
   const isUnchanged =
-    resizeStep(container, actuated.container) === 'none' &&
+    chooseResizeStep(container, actuated.container) === 'none' &&
     deepEqual(pod.spec?.resources?.limits, actuated.pod.limits);
   return isUnchanged ? 'none' : 'update';
 }

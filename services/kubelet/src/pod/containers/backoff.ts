@@ -53,7 +53,7 @@ export class Backoff {
     return this.#entries.get(key)?.delayMs;
   }
 
-  forget(prefix: string): void {
-    for (const key of this.#entries.keys()) if (key.startsWith(prefix)) this.#entries.delete(key);
+  forget(keyPrefix: string): void {
+    for (const key of this.#entries.keys()) if (key.startsWith(keyPrefix)) this.#entries.delete(key);
   }
 }

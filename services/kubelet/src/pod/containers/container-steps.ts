@@ -8,7 +8,7 @@ import type { ContainerSyncState, PodSyncState } from '../memory.js';
 /** After this long without a crash, the back-off is reset and the next crash begins a new incident. */
 const crashLoopWindowMs = 600_000;
 
-const reasons: Readonly<Record<string, string>> = {
+const exitReasonTexts: Readonly<Record<string, string>> = {
   OOMKilled: ', because it exceeded its memory limit',
   StartError: ', because its command could not be started',
 };
@@ -71,7 +71,7 @@ export class ContainerSteps {
     span?.end();
     podState.trace = trace;
     podState.traceUntilMs = this.#clock.monotonicMs() + crashLoopWindowMs;
-    const reason = `${reasons[run.reason ?? ''] ?? ''}${isFinal ? ', and is not started again' : ''}`;
+    const reason = `${exitReasonTexts[run.reason ?? ''] ?? ''}${isFinal ? ', and is not started again' : ''}`;
     // A fault may have skewed the kubelet's clock, but not the tracer's, so use a relative time.
     const msSinceExit = Math.max(0, this.#clock.nowMs() - (run.finishedAtMs || this.#clock.nowMs()));
     tracer.recordStep({
@@ -138,7 +138,7 @@ export function recordReadiness(
     return;
   }
   const causes = [podState.lastStart ?? ({ kind: 'pod.notReady', subject } as const)];
-  const wait = podState.lastStart === undefined ? undefined : probeWait(pod);
+  const wait = podState.lastStart === undefined ? undefined : describeProbeWait(pod);
   podState.lastStart = undefined;
   tracer?.recordStep({ kind: 'pod.ready', ...commonFields, text: `reports that pod ${keyOf(pod)} is ready`, causes, wait });
 }
@@ -174,7 +174,7 @@ function isReady(status: PodStatus | undefined): boolean {
 }
 
 /** Returns the probe setting that delays the pod's readiness, with Kubernetes' default for comparison. */
-function probeWait({ spec }: Pod): StepWait | undefined {
+function describeProbeWait({ spec }: Pod): StepWait | undefined {
   const probes = (spec?.containers ?? []).flatMap(({ startupProbe, readinessProbe }) => [
     ...(startupProbe === undefined ? [] : [{ name: 'startupProbe', ...startupProbe }]),
     ...(readinessProbe === undefined ? [] : [{ name: 'readinessProbe', ...readinessProbe }]),

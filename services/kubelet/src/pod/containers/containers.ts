@@ -18,10 +18,10 @@ import {
   sandboxAttemptAnnotation,
   terminationPathAnnotation,
 } from '../../runtime/cri.js';
-import { actuatedFromStatus, resizeStepInPod } from '../admission/resize.js';
+import { actuatedFromStatus, chooseResizeStepInPod } from '../admission/resize.js';
 import type { ContainerSyncState, PodSyncState } from '../memory.js';
 import type { PodAction } from '../plan.js';
-import { podSpan } from '../pod-spans.js';
+import { startPodSpan } from '../pod-spans.js';
 import { ConfigError, buildContainerEnv, type EnvSources, expandVariables } from '../sources/env.js';
 import { formatGoDuration, graceMsOf, mountsOf } from '../spec.js';
 import type { PendingOperations } from '../starts.js';
@@ -32,10 +32,10 @@ import { makeSubPaths } from '../volumes/sub-path.adapter.js';
 import { makeTerminationLog } from '../volumes/volume-owner.adapter.js';
 import type { Backoff } from './backoff.js';
 import { ContainerSteps } from './container-steps.js';
-import { postStartMsMax, runHook } from './hooks.js';
+import { postStartTimeoutMs, runHook } from './hooks.js';
 import { ensureImages, unmetRetryMs } from './image-puller.js';
 import { toLinuxContainerConfig } from './linux-config.js';
-import { restarts } from './restart-policy.js';
+import { shouldRestart } from './restart-policy.js';
 import type { PodStopper, PodStopperDependencies } from './stop.js';
 import { describeMissingCapabilities, notEnforcedReason, unenforcedSettings } from './unsupported.js';
 
@@ -86,19 +86,19 @@ export class ContainerManager {
   }
 
   /** Performs an action of the pod's plan. Returns the delay until the next check. */
-  async perform(prepared: PreparedPod, action: ContainerAction): Promise<number> {
+  async perform(preparedPod: PreparedPod, action: ContainerAction): Promise<number> {
     const { container } = action;
-    const { podState } = prepared;
+    const { podState } = preparedPod;
     const containerState = podState.containers.get(container.name) ?? {};
     podState.containers.set(container.name, containerState);
-    const context = { ...prepared, container, containerState };
+    const context = { ...preparedPod, container, containerState };
     switch (action.do) {
       case 'remove':
         await this.#dependencies.pendingOperations.run(() => this.#dependencies.runtime.RemoveContainer(action.run.id));
         podState.terminationMessages.delete(action.run.id);
         return Number.POSITIVE_INFINITY;
       case 'finish':
-        if (prepared.pod.spec?.containers.includes(container))
+        if (preparedPod.pod.spec?.containers.includes(container))
           this.#steps.recordExit(context, action.run, { isFinal: true });
         containerState.waiting = undefined;
         return Number.POSITIVE_INFINITY;
@@ -116,7 +116,7 @@ export class ContainerManager {
     const { containerState } = context;
     containerState.waiting = undefined;
     if (!(await this.#applyResize(context, run))) return this.#startContainer(context, run.attempt + 1, run);
-    const waitMs = await this.#probe(context, run);
+    const waitMs = await this.#evaluateProbes(context, run);
     return containerState.resizeError === undefined ? waitMs : Math.min(waitMs, failureRetryMs);
   }
 
@@ -162,7 +162,7 @@ export class ContainerManager {
     const { pod, container, containerState, podState, sandbox } = context;
     containerState.actuated ??= actuatedFromStatus(pod, container);
     containerState.actuatedOfPod ??= pod.status?.resources ?? pod.spec?.resources ?? {};
-    const step = resizeStepInPod(pod, container, { container: containerState.actuated, pod: containerState.actuatedOfPod });
+    const step = chooseResizeStepInPod(pod, container, { container: containerState.actuated, pod: containerState.actuatedOfPod });
     containerState.resizeError = undefined;
     if (step === 'none') return true;
     if (step === 'restart') {
@@ -224,14 +224,14 @@ export class ContainerManager {
       this.#steps.started(context, previousRun, 'starts');
       recordEvent('Normal', 'Started', `Started container ${container.name}`);
       containerState.waiting = undefined;
-      return (await this.#postStart(context, id)) ?? (await this.#startProbes(context, id));
+      return (await this.#runPostStartHook(context, id)) ?? (await this.#startProbes(context, id));
     } catch (error) {
       if (!(error instanceof ConfigError) && !(error instanceof RuntimeError)) throw error;
       span?.end(error);
       const reason = error instanceof ConfigError ? 'CreateContainerConfigError' : error.reason;
       if (reason === 'RunContainerError') this.#steps.started(context, previousRun, 'tries to start');
       const isFinalFailure =
-        reason === 'RunContainerError' && !restarts(pod, container, { exitCode: startErrorExitCode });
+        reason === 'RunContainerError' && !shouldRestart(pod, container, { exitCode: startErrorExitCode });
       containerState.waiting = isFinalFailure ? undefined : { reason, message: error.message };
       recordEvent('Warning', 'Failed', `Error: ${error.message}`);
       return isFinalFailure ? 1 : failureRetryMs;
@@ -262,14 +262,14 @@ export class ContainerManager {
       stdin: container.stdin === true,
       stdinOnce: container.stdinOnce === true,
       tty: container.tty === true,
-      linux: toLinuxContainerConfig(pod, container, await this.#pidTarget(context)),
+      linux: toLinuxContainerConfig(pod, container, await this.#findPidNamespaceTarget(context)),
     };
   }
 
   /**
    * Returns the id of the container whose PID namespace an ephemeral container joins (`targetContainerName`).
    */
-  async #pidTarget({ pod, container, sandbox }: ContainerContext): Promise<string | undefined> {
+  async #findPidNamespaceTarget({ pod, container, sandbox }: ContainerContext): Promise<string | undefined> {
     const ephemeralContainer = pod.spec?.ephemeralContainers?.find(({ name }) => name === container.name);
     const { targetContainerName: targetName = '' } = ephemeralContainer ?? {};
     if (targetName === '' || sandbox.linux?.namespaceOptions.pid !== 'CONTAINER') return undefined;
@@ -304,12 +304,12 @@ export class ContainerManager {
    * Runs the postStart hook. Returns undefined if there is none or if it succeeded. Otherwise stops the
    * container and returns the delay until the next attempt.
    */
-  async #postStart(context: ContainerContext, containerId: string): Promise<number | undefined> {
+  async #runPostStartHook(context: ContainerContext, containerId: string): Promise<number | undefined> {
     const { pod, container, containerState, sandbox } = context;
     const hook = container.lifecycle?.postStart;
     if (hook === undefined) return undefined;
     const hookTarget = { container, containerId, podIp: sandbox.ip };
-    const hookError = await runHook(this.#dependencies, hook, hookTarget, postStartMsMax);
+    const hookError = await runHook(this.#dependencies, hook, hookTarget, postStartTimeoutMs);
     if (hookError === undefined) return undefined;
     this.#recordEvent(context, 'Warning', 'FailedPostStartHook', 'PostStartHook failed');
     this.#recordEvent(context, 'Normal', 'Killing', 'FailedPostStartHook');
@@ -325,7 +325,7 @@ export class ContainerManager {
     if (probesOf(context.container).length === 0) return Number.POSITIVE_INFINITY;
     try {
       const run = await this.#dependencies.runtime.ContainerStatus(containerId);
-      return run?.state === 'CONTAINER_RUNNING' ? this.#probe(context, run) : Number.POSITIVE_INFINITY;
+      return run?.state === 'CONTAINER_RUNNING' ? this.#evaluateProbes(context, run) : Number.POSITIVE_INFINITY;
     } catch (error) {
       // A failed status query must not fail the start, which has succeeded. The next check repeats the query.
       if (!(error instanceof RuntimeError)) throw error;
@@ -337,7 +337,7 @@ export class ContainerManager {
    * Evaluates the probes of a running container, and stops the container if a liveness or startup probe has
    * failed. Returns the delay until the next check.
    */
-  async #probe(context: ContainerContext, run: ContainerStatus): Promise<number> {
+  async #evaluateProbes(context: ContainerContext, run: ContainerStatus): Promise<number> {
     const { queue, stopper } = this.#dependencies;
     const { pod, container, containerState, sandbox } = context;
     if (containerState.run?.id !== run.id) containerState.run = { id: run.id, counters: new Map() };
@@ -362,7 +362,7 @@ export class ContainerManager {
   }
 
   #span(name: string, { pod, container, podState }: ContainerContext): Span | undefined {
-    return podSpan(this.#dependencies.tracer, name, pod, container.name, podState.trace);
+    return startPodSpan(this.#dependencies.tracer, name, pod, container.name, podState.trace);
   }
 
   #recordEvent({ pod, container }: ContainerContext, type: 'Normal' | 'Warning', reason: string, message: string): void {

@@ -8,7 +8,7 @@ import { type ContainerRuntime, RuntimeError } from '../../runtime/cri.js';
 /** The time that remains for SIGTERM even if the preStop hook used up the grace period, as in Kubernetes. */
 export const remainingGraceMinMs = 2_000;
 /** A postStart hook occupies the pod's worker, so it times out after this long. */
-export const postStartMsMax = 120_000;
+export const postStartTimeoutMs = 120_000;
 
 /** Runs a postStart or preStop handler. Returns an error message, or undefined if the handler succeeded. */
 export async function runHook(

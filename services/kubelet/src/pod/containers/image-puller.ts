@@ -34,7 +34,7 @@ const pullWaitMs = 2_000;
 const unpackWaitMs = 2_000;
 const silentUnpackWaits = 2;
 /** The times after the start of a pull at which events report its progress. */
-const progressAtMs = [10_000, 30_000, 60_000, 120_000, 300_000, 600_000, 1_200_000];
+const progressDelaysMs = [10_000, 30_000, 60_000, 120_000, 300_000, 600_000, 1_200_000];
 
 export interface ImagePullerDependencies {
   readonly world: World;
@@ -64,7 +64,7 @@ export async function ensureImage(
     return waitForPull(dependencies, containerState.pull, containerState, backoffKey);
   const reference = parseImageName(dependencies, image, containerState);
   if (reference === undefined) return neverPullRetryMs;
-  const presence = await presenceOf(dependencies, image, containerState, policy);
+  const presence = await checkImagePresence(dependencies, image, containerState, policy);
   if (presence === 'unpacking') return 1;
   if (presence === 'damaged') return unmetRetryMs * 5;
   if (presence === 'present' && policy !== 'Always') {
@@ -145,7 +145,7 @@ function parseImageName(
  * Checks whether the node has the image. `standIn` means that programs installed on the machine substitute
  * for it.
  */
-async function presenceOf(
+async function checkImagePresence(
   dependencies: ImagePullerDependencies,
   image: string,
   containerState: ContainerSyncState,
@@ -211,7 +211,7 @@ async function mayUseCachedImage(
   const feature = 'KubeletEnsureSecretPulledImages';
   if (pulledWith === undefined || !hasFeature(dependencies.world, feature)) return true;
   try {
-    const podCredentials = credentialsFor(parseReference(name), await pullSecrets(dependencies));
+    const podCredentials = credentialsFor(parseReference(name), await readPullSecrets(dependencies));
     if (podCredentials.some((credentials) => pulledWith.includes(credentialsHash(credentials)))) return true;
   } catch (error) {
     // A malformed Secret grants no access. pullWithSecrets() reports the error.
@@ -229,12 +229,12 @@ async function startPull(
   reference: ImageReference,
 ): Promise<RunningPull> {
   const { world, recordEvent } = dependencies;
-  const secrets = await pullSecrets(dependencies);
+  const secrets = await readPullSecrets(dependencies);
   recordEvent('Normal', 'Pulling', `Pulling image "${image}"`);
   const startedMs = world.clock.monotonicMs();
   const ended = pullWithSecrets(dependencies, { image, reference, secrets }).then(
-    (pulled) => {
-      pull.outcome = { image: pulled, endedMs: world.clock.monotonicMs() };
+    (pulledImage) => {
+      pull.outcome = { image: pulledImage, endedMs: world.clock.monotonicMs() };
     },
     (error: unknown) => {
       pull.outcome = { error };
@@ -247,7 +247,7 @@ async function startPull(
 /**
  * Returns the data of the pod's imagePullSecrets. Admission copies those of the service account to the pod.
  */
-async function pullSecrets({ pod, secret, recordEvent }: ImagePullerDependencies): Promise<PullSecretData[]> {
+async function readPullSecrets({ pod, secret, recordEvent }: ImagePullerDependencies): Promise<PullSecretData[]> {
   const secretNames = (pod.spec?.imagePullSecrets ?? []).flatMap(({ name = '' }) => (name === '' ? [] : [name]));
   const secretContents: (PullSecretData | undefined)[] = [];
   for (const name of secretNames) secretContents.push(await secret(name));
@@ -306,8 +306,8 @@ async function waitForPull(
   const { world, recordEvent, backoff } = dependencies;
   const { image } = pull;
   const stopWaiting = new AbortController();
-  const pause = world.timers.sleep(pullWaitMs, stopWaiting.signal).catch(() => undefined);
-  await Promise.race([pull.ended, pause]);
+  const waitTimeout = world.timers.sleep(pullWaitMs, stopWaiting.signal).catch(() => undefined);
+  await Promise.race([pull.ended, waitTimeout]);
   stopWaiting.abort();
   if (pull.outcome === undefined) {
     await reportProgress(dependencies, pull, containerState);
@@ -352,7 +352,7 @@ async function reportProgress(
   pull: RunningPull,
   containerState: ContainerSyncState,
 ): Promise<void> {
-  const reportAfterMs = progressAtMs[pull.progressEvents];
+  const reportAfterMs = progressDelaysMs[pull.progressEvents];
   if (reportAfterMs === undefined || runtime.PullProgress === undefined) return;
   if (world.clock.monotonicMs() - pull.startedMs < reportAfterMs) return;
   pull.progressEvents += 1;

@@ -25,7 +25,7 @@ const cpuSharesMax = 262_144;
 const hostnameLengthMax = 64;
 
 /**
- * Translates the pod's namespace settings into CRI terms. `dnsConfig` comes from podDns(). Throws
+ * Translates the pod's namespace settings into CRI terms. `dnsConfig` comes from buildPodDns(). Throws
  * RuntimeError if the host name is too long. Pure.
  */
 export function toLinuxSandboxConfig(
@@ -116,13 +116,13 @@ function apparmorOf({ metadata, spec }: Pod, { name, securityContext }: Containe
   const annotation = metadata.annotations?.[`container.apparmor.security.beta.kubernetes.io/${name}`];
   const { type, localhostProfile = '' } =
     securityContext?.appArmorProfile ??
-    (annotation === undefined ? spec?.securityContext?.appArmorProfile : profileOf(annotation)) ??
+    (annotation === undefined ? spec?.securityContext?.appArmorProfile : parseAppArmorAnnotation(annotation)) ??
     {};
   if (type === 'Localhost') return { apparmorLocalhost: localhostProfile };
   return type === 'Unconfined' ? { apparmorUnconfined: true } : {};
 }
 
-function profileOf(annotation: string): AppArmorProfile {
+function parseAppArmorAnnotation(annotation: string): AppArmorProfile {
   const [, localhostProfile] = /^localhost\/(.*)$/.exec(annotation) ?? [];
   if (localhostProfile !== undefined) return { type: 'Localhost', localhostProfile };
   return { type: annotation === 'unconfined' ? 'Unconfined' : 'RuntimeDefault' };

@@ -2,7 +2,7 @@ import { type Container, hasRestartAllRule, type Pod } from '@kubelab/api';
 import { type ContainerStatus, roundAnnotation } from '../../runtime/cri.js';
 import type { PodSyncState } from '../memory.js';
 import type { Runs } from '../status/runs.js';
-import { restarts, ruleActionOf } from './restart-policy.js';
+import { shouldRestart, ruleActionOf } from './restart-policy.js';
 
 /*
  * The action RestartAllContainers (KEP-5532) begins a new *round* in the same sandbox. Each run (one
@@ -11,7 +11,7 @@ import { restarts, ruleActionOf } from './restart-policy.js';
  * from the runtime's records alone.
  */
 
-export interface Round {
+export interface RestartRound {
   readonly roundNumber: number;
   /** The latest runs of the containers that have not started in this round. */
   readonly outdatedRuns: readonly ContainerStatus[];
@@ -19,15 +19,15 @@ export interface Round {
   readonly isNew: boolean;
 }
 
-const firstRound: Round = { roundNumber: 0, outdatedRuns: [], isNew: false };
+const firstRound: RestartRound = { roundNumber: 0, outdatedRuns: [], isNew: false };
 const roundNumberOf = (run: ContainerStatus) => Number(run.annotations?.[roundAnnotation] ?? 0);
 
-export function restartsAll(container: Container, { state, exitCode }: ContainerStatus): boolean {
+export function triggersRestartAll(container: Container, { state, exitCode }: ContainerStatus): boolean {
   return state === 'CONTAINER_EXITED' && ruleActionOf(container, exitCode) === 'RestartAllContainers';
 }
 
 /** Returns the pod's current round. Pure. */
-export function roundOf(pod: Pod, podState: PodSyncState, runs: Runs | undefined): Round {
+export function currentRoundOf(pod: Pod, podState: PodSyncState, runs: Runs | undefined): RestartRound {
   const isTerminating = pod.metadata.deletionTimestamp !== undefined || podState.failure !== undefined;
   if (isTerminating || !hasRestartAllRule(pod)) return firstRound;
   const { initContainers = [], containers = [] } = pod.spec ?? {};
@@ -42,11 +42,11 @@ export function roundOf(pod: Pod, podState: PodSyncState, runs: Runs | undefined
   const wasCompleteAt = (timeMs: number) =>
     containers.every((container) => {
       const run = exitedRunOf(container);
-      return run !== undefined && run.finishedAtMs <= timeMs && !restarts(pod, container, run);
+      return run !== undefined && run.finishedAtMs <= timeMs && !shouldRestart(pod, container, run);
     });
   const needsNewRound = allContainers.some((container) => {
     const run = exitedRunOf(container);
-    return run !== undefined && restartsAll(container, run) && !wasCompleteAt(run.finishedAtMs);
+    return run !== undefined && triggersRestartAll(container, run) && !wasCompleteAt(run.finishedAtMs);
   });
   const roundNumber = needsNewRound ? latestRoundNumber + 1 : latestRoundNumber;
   const outdatedRuns = latestRuns.filter((run) => roundNumberOf(run) < roundNumber);

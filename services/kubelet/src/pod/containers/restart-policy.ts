@@ -10,7 +10,7 @@ export function isSidecar(container: Container): boolean {
  * Returns whether the container is started again after this run: by its restartPolicyRules, or else by its
  * own restartPolicy or that of the pod (KEP-5307).
  */
-export function restarts(
+export function shouldRestart(
   { spec }: Pod,
   container: Container,
   { exitCode }: Pick<ContainerStatus, 'exitCode'>,

@@ -44,8 +44,8 @@ export class PodStopper {
     const remainingGraceMs = () =>
       graceMs === 0 ? 0 : Math.max(remainingGraceMinMs, deadlineMs - world.clock.monotonicMs());
     const sidecars = (pod.spec?.initContainers ?? []).filter(isSidecar).map(({ name }) => name);
-    const regular = [...runningContainers.values()].filter(({ name }) => !sidecars.includes(name));
-    await Promise.all(regular.map((containerRun) => this.stop(pod, containerRun, sandbox, graceMs)));
+    const regularContainers = [...runningContainers.values()].filter(({ name }) => !sidecars.includes(name));
+    await Promise.all(regularContainers.map((containerRun) => this.stop(pod, containerRun, sandbox, graceMs)));
     for (const name of sidecars.reverse()) {
       const containerRun = runningContainers.get(name);
       if (containerRun !== undefined) await this.stop(pod, containerRun, sandbox, remainingGraceMs());

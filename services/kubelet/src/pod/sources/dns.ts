@@ -33,7 +33,7 @@ const searchLengthMax = 2_048;
  * Returns the content of a pod's resolv.conf. `hostResolvConf` is the text of this machine's resolv.conf.
  * Pure; it follows Kubernetes' pkg/kubelet/network/dns.
  */
-export function podDns({ metadata, spec }: Pod, cluster: ClusterDns, hostResolvConf: string): PodDns {
+export function buildPodDns({ metadata, spec }: Pod, cluster: ClusterDns, hostResolvConf: string): PodDns {
   const { dnsPolicy = 'ClusterFirst', dnsConfig = {}, hostNetwork = false } = spec ?? {};
   const usesCluster =
     dnsPolicy === 'ClusterFirstWithHostNet' || (dnsPolicy === 'ClusterFirst' && !hostNetwork);

@@ -87,8 +87,8 @@ export class ObjectCache {
   }
 
   runtimeClass(name: string, knownSinceMs: number): Promise<RuntimeClass | undefined> {
-    const runtimeClasses = this.#client.for<RuntimeClass>(runtimeClassKind);
-    const load = () => runtimeClasses.get(undefined, name);
+    const runtimeClassClient = this.#client.for<RuntimeClass>(runtimeClassKind);
+    const load = () => runtimeClassClient.get(undefined, name);
     return this.#runtimeClasses.get(name, knownSinceMs, load);
   }
 }

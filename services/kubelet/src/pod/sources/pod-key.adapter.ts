@@ -8,7 +8,7 @@ interface KeyType {
   readonly algorithmHex: string;
 }
 
-const rsa = (modulusLength: number): KeyType => ({
+const rsaKeyType = (modulusLength: number): KeyType => ({
   generate: () => promisify(generateKeyPair)('rsa', { modulusLength }),
   hash: 'sha256',
   algorithmHex: '300d06092a864886f70d01010b0500', // sha256WithRSAEncryption
@@ -19,8 +19,8 @@ const ecdsaKeyType = (namedCurve: string): KeyType => ({
   algorithmHex: '300a06082a8648ce3d040302', // ecdsa-with-SHA256
 });
 const keyTypes: Readonly<Record<string, KeyType>> = {
-  RSA3072: rsa(3072),
-  RSA4096: rsa(4096),
+  RSA3072: rsaKeyType(3072),
+  RSA4096: rsaKeyType(4096),
   ECDSAP256: ecdsaKeyType('P-256'),
   ECDSAP384: ecdsaKeyType('P-384'),
   ECDSAP521: ecdsaKeyType('P-521'),

@@ -6,7 +6,7 @@ import type { ObjectCache } from './object-cache.js';
  * Returns the handler of the pod's RuntimeClass (KEP-585), or '' for the node's default runtime. A sandbox
  * keeps its handler, even if the class was deleted. Rejects with RuntimeError if there is no such class.
  */
-export async function runtimeHandlerOf(
+export async function resolveRuntimeHandler(
   pod: Pod,
   sandbox: PodSandbox | undefined,
   objectCache: Pick<ObjectCache, 'runtimeClass'>,

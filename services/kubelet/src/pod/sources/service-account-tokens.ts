@@ -20,7 +20,7 @@ const defaultExpirationSeconds = 3_600;
 const renewAtFraction = 0.8;
 const ageMaxMs = 86_400_000;
 /** The delay after a failed renewal, while the old token is still valid. */
-const retryMs = 10_000;
+const retryDelayMs = 10_000;
 
 /**
  * Provides tokens for pods' volumes. They are requested from serviceaccounts/token, bound to the
@@ -32,7 +32,7 @@ export class ServiceAccountTokens {
   readonly #client: Client;
   readonly #cache = new Map<string, Map<string, CachedToken>>();
   /** Running requests, by pod and kind of token. */
-  readonly #pending = new Map<string, Promise<CachedToken>>();
+  readonly #pendingRequests = new Map<string, Promise<CachedToken>>();
 
   constructor(world: Pick<World, 'clock'>, client: Client) {
     this.#world = world;
@@ -54,15 +54,15 @@ export class ServiceAccountTokens {
       return freshToken.token;
     } catch (error) {
       if (cachedToken === undefined || nowMs >= cachedToken.expiresAtMs) throw error;
-      podTokens.set(key, { ...cachedToken, refreshAtMs: nowMs + retryMs });
+      podTokens.set(key, { ...cachedToken, refreshAtMs: nowMs + retryDelayMs });
       return cachedToken.token;
     }
   }
 
   #deduplicate(key: string, request: () => Promise<CachedToken>): Promise<CachedToken> {
-    const pending = this.#pending.get(key) ?? request().finally(() => this.#pending.delete(key));
-    this.#pending.set(key, pending);
-    return pending;
+    const pendingRequest = this.#pendingRequests.get(key) ?? request().finally(() => this.#pendingRequests.delete(key));
+    this.#pendingRequests.set(key, pendingRequest);
+    return pendingRequest;
   }
 
   /** Returns the time until one of the pod's tokens must be renewed, or Infinity if it has none. */

@@ -112,8 +112,8 @@ async function listManifestNames({ disk }: World, directory: string): Promise<st
     if (error instanceof DiskError && error.code === 'notFound') return [];
     throw error;
   });
-  const rank = (name: string) => (/\.(ya?ml|json)$/.test(name) ? 0 : 1);
-  return fileNames.filter((name) => !name.startsWith('.')).sort((left, right) => rank(left) - rank(right));
+  const sortRankOf = (name: string) => (/\.(ya?ml|json)$/.test(name) ? 0 : 1);
+  return fileNames.filter((name) => !name.startsWith('.')).sort((left, right) => sortRankOf(left) - sortRankOf(right));
 }
 
 interface ParseContext {
@@ -128,8 +128,8 @@ interface ParseContext {
 function parseStaticPod(text: string, context: ParseContext): Pod {
   const { world, warn } = context;
   const fileError = (field: string, reason: string) => {
-    const [root] = yamlNodes(text);
-    return new UserFileError({ line: root && lineOfField(root, field) }, reason);
+    const [rootNode] = yamlNodes(text);
+    return new UserFileError({ line: rootNode && lineOfField(rootNode, field) }, reason);
   };
   const [object, secondObject] = parseManifests(text);
   if (object === undefined || secondObject !== undefined) throw fileError('', 'the file must hold exactly one Pod');
@@ -147,9 +147,9 @@ function parseStaticPod(text: string, context: ParseContext): Pod {
   if (pod.spec?.volumes?.some(({ image }) => image)) applyLateRules(podKind, pod, undefined, world);
   const [firstError] = validate(podKind, pod, undefined, '', warn, world);
   if (firstError !== undefined) throw fileError(firstError.field, `${firstError.field}: ${firstError.message}`);
-  const referenced = firstReferencedResource(pod);
-  if (referenced === undefined) return pod;
-  const violation = `static pods may not reference ${referenced}`;
+  const referencedResource = firstReferencedResource(pod);
+  if (referencedResource === undefined) return pod;
+  const violation = `static pods may not reference ${referencedResource}`;
   if (isEnforced(world, 'PreventStaticPodAPIReferences')) throw fileError('spec', violation);
   warn(violation);
   return pod;

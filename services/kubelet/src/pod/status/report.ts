@@ -4,14 +4,14 @@ import type { Logger, Tracer } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import type { ProbeKind } from '../../probes/container.js';
 import type { ContainerRuntime, ContainerStatus, PodSandbox } from '../../runtime/cri.js';
-import { resizeStep } from '../admission/resize.js';
+import { chooseResizeStep } from '../admission/resize.js';
 import { apiWaitMs, completesInTime } from '../api-wait.js';
 import { recordReadiness } from '../containers/container-steps.js';
-import { roundOf } from '../containers/restart-all.js';
+import { currentRoundOf } from '../containers/restart-all.js';
 import type { PodSyncState, StatusWrite } from '../memory.js';
 import { containersOf, isStaticPod } from '../spec.js';
 import { listRunsWithMessages, type Runs } from './runs.js';
-import { type ContainerView, type PodView, podStatus, statusPatch } from './status.js';
+import { type ContainerView, type PodView, computePodStatus, statusPatch } from './status.js';
 import { matchesApiStatus } from './written-status.js';
 
 /**
@@ -26,7 +26,7 @@ const staticPodWriteTimeoutMs = 3_000;
  */
 const outdatedWriteMs = 5_000;
 
-const restarting = { reason: 'RestartingAllContainers' };
+const restartingAllState = { reason: 'RestartingAllContainers' };
 
 export interface StatusReporterDependencies {
   readonly world: World;
@@ -36,7 +36,7 @@ export interface StatusReporterDependencies {
   readonly runtime: Pick<ContainerRuntime, 'ListContainers'>;
   readonly nodeIp: string;
   readonly nodeIpv6?: string | undefined;
-  readonly resizePending: (uid: string) => PodView['resizePending'];
+  readonly pendingResizeOf: (uid: string) => PodView['resizePending'];
 }
 
 /** Writes a pod's status to the API if it changed. */
@@ -90,7 +90,7 @@ export class StatusReporter {
         ? undefined
         : await listRunsWithMessages(this.#dependencies, pod, podState, sandbox);
     const { world, nodeIp, nodeIpv6 } = this.#dependencies;
-    const status = podStatus(pod, {
+    const status = computePodStatus(pod, {
       containers: viewsOf(pod, podState, runs),
       podIp: sandbox?.ip,
       hostIp: nodeIp,
@@ -98,9 +98,9 @@ export class StatusReporter {
       additionalHostIps: nodeIpv6 === undefined ? [] : [nodeIpv6],
       nowMs: world.clock.nowMs(),
       ...(podState.failure === undefined ? {} : { failure: podState.failure }),
-      isRestartingAll: roundOf(pod, podState, runs).isNew,
+      isRestartingAll: currentRoundOf(pod, podState, runs).isNew,
       reportsPodResources: hasFeature(world, 'InPlacePodLevelResourcesVerticalScaling'),
-      resizePending: this.#dependencies.resizePending(pod.metadata.uid ?? ''),
+      resizePending: this.#dependencies.pendingResizeOf(pod.metadata.uid ?? ''),
     });
     // Ignore the times of conditions in the comparison: they change only together with the conditions.
     const conditionsWithoutTimes = status.conditions?.map(({ lastTransitionTime: _time, ...rest }) => rest);
@@ -145,14 +145,14 @@ export class StatusReporter {
 
 /** Combines the runs of a pod's containers with the results of their probes and resizes. */
 export function viewsOf(pod: Pod, podState: PodSyncState, runs?: Runs): Map<string, ContainerView> {
-  const { outdatedRuns } = roundOf(pod, podState, runs);
+  const { outdatedRuns } = currentRoundOf(pod, podState, runs);
   return new Map(
     containersOf(pod).map((container) => {
       const view = viewOf(container, podState, runs?.get(container.name) ?? []);
       const isOutdated = outdatedRuns.some(({ name }) => name === container.name);
       return [
         container.name,
-        isOutdated ? { ...view, isOutdated, waiting: view.waiting ?? restarting } : view,
+        isOutdated ? { ...view, isOutdated, waiting: view.waiting ?? restartingAllState } : view,
       ];
     }),
   );
@@ -166,7 +166,7 @@ function viewOf(container: Container, podState: PodSyncState, runs: readonly Con
       containerState?.run?.counters.get(kind)?.counter.verdict === true);
   const isRunning = runs[0]?.state === 'CONTAINER_RUNNING';
   const started = isRunning && verdict('startup', container.startupProbe);
-  const needsResize = resizeStep(container, containerState?.actuated ?? container.resources ?? {}) !== 'none';
+  const needsResize = chooseResizeStep(container, containerState?.actuated ?? container.resources ?? {}) !== 'none';
   return {
     runs,
     waiting: containerState?.waiting,

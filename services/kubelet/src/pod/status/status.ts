@@ -10,7 +10,7 @@ import {
   timestamp,
 } from '@kubelab/api';
 import type { ContainerStatus as RuntimeStatus } from '../../runtime/cri.js';
-import { isSidecar, restarts } from '../containers/restart-policy.js';
+import { isSidecar, shouldRestart } from '../containers/restart-policy.js';
 
 /** The kubelet's knowledge about one container, in addition to the runtime's status. */
 export interface ContainerView {
@@ -50,18 +50,18 @@ export interface PodView {
 }
 
 /** These conditions are present only while they are true (KEP-1287). */
-const resizeConditions = ['PodResizePending', 'PodResizeInProgress'];
+const resizeConditionTypes = ['PodResizePending', 'PodResizeInProgress'];
 
 /**
  * Computes a pod's status, with the kubelet's own conditions, from the state of its containers. Pure.
  * Conditions keep their transition time while their status is unchanged.
  */
-export function podStatus(pod: Pod, view: PodView): PodStatus {
+export function computePodStatus(pod: Pod, view: PodView): PodStatus {
   const appContainers = pod.spec?.containers ?? [];
   const initContainers = pod.spec?.initContainers ?? [];
-  const previous = pod.status ?? {};
+  const previousStatus = pod.status ?? {};
   const isPodInitialized = unfinishedInitContainer(pod, view.containers) === undefined;
-  const phase = podPhase(pod, view, isPodInitialized);
+  const phase = computePodPhase(pod, view, isPodInitialized);
   const isTerminal = phase === 'Succeeded' || phase === 'Failed';
   const waitingReason = isPodInitialized ? 'ContainerCreating' : 'PodInitializing';
   const statuses = appContainers.map((container) =>
@@ -112,7 +112,7 @@ export function podStatus(pod: Pod, view: PodView): PodStatus {
   ];
   return {
     ...observedGenerationOf(pod),
-    ...(previous.qosClass === undefined ? {} : { qosClass: previous.qosClass }),
+    ...(previousStatus.qosClass === undefined ? {} : { qosClass: previousStatus.qosClass }),
     ...(view.failure === undefined ? {} : { reason: view.failure.reason, message: view.failure.message }),
     ...podResourceStatus(pod, view),
     phase,
@@ -122,7 +122,7 @@ export function podStatus(pod: Pod, view: PodView): PodStatus {
     ...(view.podIp === undefined
       ? {}
       : { podIP: view.podIp, podIPs: addressList(view.podIp, view.additionalPodIps) }),
-    startTime: previous.startTime ?? timestamp(view.nowMs),
+    startTime: previousStatus.startTime ?? timestamp(view.nowMs),
     ...(initContainers.length === 0 ? {} : { initContainerStatuses: initStatuses }),
     containerStatuses: statuses,
     ...(ephemeralStatuses.length === 0 ? {} : { ephemeralContainerStatuses: ephemeralStatuses }),
@@ -165,7 +165,7 @@ function addressList(primaryIp: string, additionalIps: readonly string[] = []): 
  */
 export function statusPatch(status: PodStatus): object {
   const { conditions = [], hostIPs = [], podIPs } = status;
-  const obsoleteTypes = resizeConditions.filter((type) => !conditions.some((newCondition) => newCondition.type === type));
+  const obsoleteTypes = resizeConditionTypes.filter((type) => !conditions.some((newCondition) => newCondition.type === type));
   const replaceList = { $patch: 'replace' };
   return {
     ...status,
@@ -233,13 +233,13 @@ function withTransitionTimes(conditions: readonly PodCondition[], pod: Pod, nowM
   });
 }
 
-function podPhase(pod: Pod, view: PodView, isPodInitialized: boolean): string {
+function computePodPhase(pod: Pod, view: PodView, isPodInitialized: boolean): string {
   if (view.failure !== undefined) return 'Failed';
   const latestRunOf = (container: Container) => view.containers.get(container.name)?.runs[0];
   const isOutdated = ({ name }: Container) => view.containers.get(name)?.isOutdated;
   const hasFailedInitContainer = (pod.spec?.initContainers ?? []).some((container) => {
     const run = isOutdated(container) ? undefined : latestRunOf(container);
-    return run?.state === 'CONTAINER_EXITED' && run.exitCode !== 0 && !restarts(pod, container, run);
+    return run?.state === 'CONTAINER_EXITED' && run.exitCode !== 0 && !shouldRestart(pod, container, run);
   });
   if (hasFailedInitContainer) return 'Failed';
   if (!isPodInitialized) return 'Pending';
@@ -253,7 +253,7 @@ function podPhase(pod: Pod, view: PodView, isPodInitialized: boolean): string {
   if (hasRunningSidecar || exitedRuns.length < runs.length) return 'Running';
   const willRestart = (container: Container) => {
     const run = latestRunOf(container);
-    return run !== undefined && restarts(pod, container, run);
+    return run !== undefined && shouldRestart(pod, container, run);
   };
   if (pod.metadata.deletionTimestamp === undefined && pod.spec?.containers.some(willRestart))
     return 'Running';

@@ -5,7 +5,7 @@ import {
   matchesSelector,
   type Pod,
   type PodCertificateProjection,
-  pemBlocks,
+  parsePemBlocks,
 } from '@kubelab/api';
 import type { ConfigError, EnvSources } from '../sources/env.js';
 
@@ -55,7 +55,7 @@ export async function buildCredentialFiles(
 
 /** Drops comments and headers, and wraps the lines as RFC 7468 demands. */
 function extractCertificates(pem: string): string[] {
-  return pemBlocks(Buffer.from(pem).toString('base64')).map(({ text }) =>
+  return parsePemBlocks(Buffer.from(pem).toString('base64')).map(({ text }) =>
     text.replace(/.{64}(?=.)/g, '$&\n'),
   );
 }

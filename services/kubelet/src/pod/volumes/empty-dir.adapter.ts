@@ -46,10 +46,10 @@ export function memoryVolumeBytes({ spec }: Pod, { emptyDir }: Volume, allocatab
  */
 export async function mountMemoryVolume(world: World, directory: string, bytes: number): Promise<boolean> {
   if (!directory.startsWith(memoryDirectoryOf('')) || process.getuid?.() !== 0) return false;
-  const [parent, directoryStat] = await Promise.all([lstat(dirname(directory)), stat(directory)]);
-  if (!parent.isDirectory() || parent.uid !== 0)
+  const [parentStat, directoryStat] = await Promise.all([lstat(dirname(directory)), stat(directory)]);
+  if (!parentStat.isDirectory() || parentStat.uid !== 0)
     throw new RuntimeError(`${dirname(directory)} belongs to another user`);
-  if (directoryStat.dev !== parent.dev || (await readdir(directory)).length > 0) return false;
+  if (directoryStat.dev !== parentStat.dev || (await readdir(directory)).length > 0) return false;
   const options = `nodev,mode=0777${bytes > 0 ? `,size=${bytes}` : ''}`;
   try {
     await runMountTool(world, 'mount', ['-t', 'tmpfs', '-o', options, 'tmpfs', directory]);

@@ -17,14 +17,14 @@ export async function makeSubPaths(
   mounts: readonly Mount[],
   directories: ReadonlyMap<string, string>,
 ): Promise<Mount[]> {
-  const prepared: Mount[] = [];
+  const preparedMounts: Mount[] = [];
   for (const mount of mounts) {
     const { containerPath, hostPath } = mount;
     const { name = '' } =
       volumeMounts.find(({ mountPath }) => absolutePath(mountPath) === containerPath) ?? {};
     const directory = directories.get(name);
     if (directory === undefined || directory === hostPath) {
-      prepared.push(mount);
+      preparedMounts.push(mount);
       continue;
     }
     const subPathError = (reason: string) =>
@@ -32,10 +32,10 @@ export async function makeSubPaths(
         `failed to prepare subPath for volumeMount "${name}" of container "${containerName}": ${reason}`,
       );
     const volume = await realpath(directory);
-    const { path: real, exists } = await resolveLinks(hostPath).catch((error) => {
+    const { path: realPath, exists } = await resolveLinks(hostPath).catch((error) => {
       throw subPathError(messageOf(error));
     });
-    const path = relative(volume, real);
+    const path = relative(volume, realPath);
     if (path === '..' || path.startsWith('../')) throw subPathError('it points outside the volume');
     if (!exists)
       await makeFolders(volume, path).catch((error) => {
@@ -43,9 +43,9 @@ export async function makeSubPaths(
       });
     // Pass the unresolved `directory`, which is resolved again when the container starts. It may be the link
     // to a disk, which breaks if the disk is detached meanwhile.
-    prepared.push({ ...mount, subPath: { volume: directory, path } });
+    preparedMounts.push({ ...mount, subPath: { volume: directory, path } });
   }
-  return prepared;
+  return preparedMounts;
 }
 
 /** Resolves the links in the part of the path that exists. */

@@ -15,7 +15,7 @@ const mayChangeOwners = () => process.platform === 'linux' && process.getuid?.()
  * O_PATH of open(2), for which Node.js has no constant. It refers to a file without opening it, which is safe
  * for pipes and devices.
  */
-const pathOnly = 0o10000000;
+const pathOnlyFlag = 0o10000000;
 
 /** Kubernetes' fsUser and fsGroup. */
 export interface VolumeOwner {
@@ -112,7 +112,7 @@ export async function applyFsGroup(directory: string, gid: number, policy: strin
  * bytes, because names need not be UTF-8.
  */
 async function applyFsGroupRecursively(path: Buffer, gid: number): Promise<void> {
-  const file = await open(path, pathOnly | constants.O_NOFOLLOW);
+  const file = await open(path, pathOnlyFlag | constants.O_NOFOLLOW);
   try {
     const fdPath = `/proc/self/fd/${file.fd}`;
     const stats = await file.stat();

@@ -13,9 +13,9 @@ export async function readVolumeText(directory: string, path: string): Promise<s
   const readError = (reason: string) => new ConfigError(`cannot read the file "${path}": ${reason}`);
   try {
     const volume = await realpath(directory);
-    const requireInVolume = (real: string) => {
-      if (!real.startsWith(`${volume}/`)) throw readError('it points outside the volume');
-      return real;
+    const requireInVolume = (realPath: string) => {
+      if (!realPath.startsWith(`${volume}/`)) throw readError('it points outside the volume');
+      return realPath;
     };
     const flags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
     const file = await open(requireInVolume(await realpath(`${volume}/${path}`)), flags);

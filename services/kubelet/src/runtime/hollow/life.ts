@@ -1,5 +1,5 @@
 import { quantityValue } from '@kubelab/api';
-import { periodMs } from '@kubelab/world/duration';
+import { parsePeriodMs } from '@kubelab/world/duration';
 
 /**
  * How a hollow (simulated) container behaves. The settings come from the pod's annotations:
@@ -45,15 +45,15 @@ export function readHollowSetting(annotations: Annotations, key: string, contain
   return containerValue ?? annotations[`${hollowDomain}/${key}`];
 }
 
-export function readyMsOf(annotations: Annotations, container: string): number {
+export function readyDelayMsOf(annotations: Annotations, container: string): number {
   if (readHollowSetting(annotations, 'ready', container) === 'false') return Number.POSITIVE_INFINITY;
-  return periodMs(readHollowSetting(annotations, 'ready-delay', container) ?? '') ?? 0;
+  return parsePeriodMs(readHollowSetting(annotations, 'ready-delay', container) ?? '') ?? 0;
 }
 
 /** Returns the settings of one run of a container. Invalid annotations are ignored. */
 export function lifecycleOf(annotations: Annotations, container: string, attempt: number): HollowLifecycle {
   const setting = (key: string) => readHollowSetting(annotations, key, container);
-  const readDurationMs = (key: string) => periodMs(setting(key) ?? '');
+  const readDurationMs = (key: string) => parsePeriodMs(setting(key) ?? '');
   const readInteger = (key: string) => {
     const text = setting(key);
     return text !== undefined && /^\d{1,6}$/.test(text) ? Number(text) : undefined;
@@ -69,7 +69,7 @@ export function lifecycleOf(annotations: Annotations, container: string, attempt
     exitCode: isOomKilled ? 137 : exitCode,
     isOomKilled,
     log: setting('log') ?? 'This container is simulated and runs no program.',
-    readyMs: readyMsOf(annotations, container),
+    readyMs: readyDelayMsOf(annotations, container),
     stopMs: readDurationMs('stop-delay') ?? 0,
     cpuNanoCores: Math.round(quantityValue(setting('cpu-usage')) * 1e9),
     memoryBytes: Math.round(quantityValue(setting('memory-usage'))),

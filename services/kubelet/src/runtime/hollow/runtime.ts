@@ -312,9 +312,9 @@ export class HollowRuntime implements SimulatedRuntime {
     for (const status of [...initContainerStatuses, ...containerStatuses]) this.#adoptContainer(uid, status);
   }
 
-  #adoptContainer(podSandboxId: string, reported: PodContainerStatus): void {
-    const { state, lastState, name, image = '' } = reported;
-    const attempt = reported.restartCount ?? 0;
+  #adoptContainer(podSandboxId: string, reportedStatus: PodContainerStatus): void {
+    const { state, lastState, name, image = '' } = reportedStatus;
+    const attempt = reportedStatus.restartCount ?? 0;
     const terminated = state?.terminated ?? lastState?.terminated;
     const startedAt = state?.running?.startedAt ?? terminated?.startedAt;
     if (startedAt === undefined) return;

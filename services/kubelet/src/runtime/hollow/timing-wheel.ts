@@ -37,7 +37,7 @@ export class TimingWheel {
     // Wrap the callback, so that the same function can be scheduled twice for one tick.
     const entry = () => callback();
     spoke.add(entry);
-    this.#timer ??= this.#world.timers.setInterval(() => this.#runDue(), tickMs);
+    this.#timer ??= this.#world.timers.setInterval(() => this.#runDueCallbacks(), tickMs);
     return { cancel: () => void spoke.delete(entry) };
   }
 
@@ -57,7 +57,7 @@ export class TimingWheel {
     return Math.floor(this.#world.clock.monotonicMs() / tickMs);
   }
 
-  #runDue(): void {
+  #runDueCallbacks(): void {
     for (const currentTick = this.#currentTick(); this.#lastTick < currentTick && this.#spokes.size > 0; ) {
       this.#lastTick += 1;
       const spoke = this.#spokes.get(this.#lastTick);

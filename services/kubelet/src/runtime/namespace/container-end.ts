@@ -77,8 +77,8 @@ export async function observeExit(
   await killRecordedProcesses(world, directory, exitText === undefined ? undefined : [monitorFiles.record]);
   // When PID 1 exits, the kernel kills all processes in its PID namespace. A container that shares a PID
   // namespace can leave processes behind.
-  const { pid = 'CONTAINER' } = inventory.findSandbox(podSandboxId)?.linux?.namespaceOptions ?? {};
-  if (pid !== 'CONTAINER' || config.linux?.securityContext.pidTarget !== undefined)
+  const { pid: pidNamespaceMode = 'CONTAINER' } = inventory.findSandbox(podSandboxId)?.linux?.namespaceOptions ?? {};
+  if (pidNamespaceMode !== 'CONTAINER' || config.linux?.securityContext.pidTarget !== undefined)
     await killContainerProcesses(directory);
   await killExecs(world, directory, 'SIGTERM');
   await waitForLogDrain(world, directory);

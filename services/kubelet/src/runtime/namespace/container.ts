@@ -7,24 +7,24 @@ import { type ContainerConfig, type Mount, RuntimeError } from '../cri.js';
 import { resolveImageVolumeFolder } from '../image-volume.adapter.js';
 import { readJson, readRecord, readText, writeRecord, writeScratch } from '../process/files.js';
 import type { Image } from '../process/images.js';
-import { recordedProcess } from '../recorded.js';
+import { readRecordedProcess } from '../recorded.js';
 import type { Cgroups } from './cgroups/cgroup.adapter.js';
 import { listHostDevices } from './host/host.adapter.js';
 import type { HostLayout } from './host/host-layout.js';
 import type { OciRuntime } from './host/oci-runtimes.js';
 import { protectCache } from './image/cache-protection.js';
 import type { NamespaceImages } from './image/images.js';
-import { assertMountPoints, resolveFolderInRoot, resolvedWithin } from './image/within.adapter.js';
-import { type Bundle, type MonitorDependencies, runCommand, runtimeStateName } from './monitor.js';
+import { assertMountPoints, resolveFolderInRoot, resolveInRoot } from './image/within.adapter.js';
+import { type Bundle, type MonitorDependencies, buildRunCommand, runtimeStateName } from './monitor.js';
 import type { SandboxFile } from './records.js';
-import { rootfsName, rootfsOf } from './rootfs.js';
+import { rootfsName, planRootfs } from './rootfs.js';
 import { shmPathOf } from './sandbox.js';
 import { seccompProfileOf } from './seccomp.js';
 import { runScriptFile } from './shell.js';
 import { capabilitiesOf, needsNestedUserNamespace, buildOciSpec, userNamespacePath } from './spec.js';
 import { assertIdsExist, resolveIdentity } from './user.js';
 import { firstHostIdOf } from './user-namespace.js';
-import { podFiles, volumeMounts } from './volume-mounts.js';
+import { podFileNames, volumeMounts } from './volume-mounts.js';
 
 /** A timeout that is long enough for the largest image on a slow disk. */
 const copyTimeoutMs = 1_800_000;
@@ -76,7 +76,7 @@ export async function prepareContainer(
 ): Promise<{ readonly command: string[]; readonly imageRef: string | undefined }> {
   const { world, host } = node;
   const { config, directory, sandbox, pause } = target;
-  const image = await node.images.present(config.image);
+  const image = await node.images.findLocal(config.image);
   if (image === undefined) throw new RuntimeError(`image "${config.image}" is gone`);
   if (image.rootfs !== undefined) {
     await node.images.unpacked.use(image.rootfs, directory);
@@ -87,18 +87,18 @@ export async function prepareContainer(
   if (usesUserNamespace && host.overlayOptions === undefined)
     throw new RuntimeError('hostUsers: false needs overlayfs, which this data directory does not allow');
   const allowsDevices = config.linux?.securityContext.privileged === true;
-  const rootfs = rootfsOf({ directory, host, image: image.rootfs, allowsDevices, usesUserNamespace });
-  const protection = await protectCache(world, await node.images.cachedFolders(), config.mounts);
-  const mounts = await Promise.all(protection.mounts.map((mount) => withImageFolder(node, mount, directory)));
+  const rootfs = planRootfs({ directory, host, image: image.rootfs, allowsDevices, usesUserNamespace });
+  const cacheProtection = await protectCache(world, await node.images.cachedFolders(), config.mounts);
+  const mounts = await Promise.all(cacheProtection.mounts.map((mount) => withImageFolder(node, mount, directory)));
   const volumes = await volumesOf({ ...target, config: { ...config, mounts } }, image);
   const bundle = await buildBundle(node, target, { image, volumes: volumes.mounts, overlayFolders: rootfs.overlayFolders });
   const { spec, runtime, cgroups } = bundle;
   const runtimeFile: RuntimeFile = { runtime, cgroups, stopSignal: image.stopSignal ?? '' };
   const stage = {
-    steps: [...rootfs.steps, ...protection.steps, ...volumes.steps],
+    steps: [...rootfs.steps, ...cacheProtection.steps, ...volumes.steps],
     users: usesUserNamespace ? { namespace: userNamespacePath(pause.pid), firstId } : undefined,
   };
-  const command = await runCommand(node, bundle, stage);
+  const command = await buildRunCommand(node, bundle, stage);
   await Promise.all([
     writeScratch(world, `${directory}/config.json`, JSON.stringify(spec, undefined, 2)),
     writeRecord(world, `${directory}/runtime.json`, runtimeFile),
@@ -111,7 +111,7 @@ export async function prepareContainer(
 
 /** Returns the first process of the container in this folder; undefined if it has none. */
 export const readInitProcess = (world: World, directory: string): Promise<ProcessReference | undefined> =>
-  recordedProcess(world, `${directory}/${monitorFiles.record}`);
+  readRecordedProcess(world, `${directory}/${monitorFiles.record}`);
 
 /** Returns the bundle of a container that was started; undefined if there is none. */
 export async function readBundle(
@@ -131,7 +131,7 @@ export async function readBundle(
  */
 async function withImageFolder({ images }: NodeContext, mount: Mount, directory: string): Promise<Mount> {
   if (mount.image === undefined) return mount;
-  const image = await images.present(mount.image.reference);
+  const image = await images.findLocal(mount.image.reference);
   if (image?.rootfs !== undefined) await images.unpacked.use(image.rootfs, directory);
   return { ...mount, hostPath: await resolveImageVolumeFolder(mount.image, image) };
 }
@@ -149,7 +149,7 @@ async function volumesOf(
   const imageVolumes = volumes.map(async (path) => ({ path, contentFolder: await resolveFolderInRoot(rootfs, path) }));
   const paths = [
     ...config.mounts.map(({ containerPath }) => containerPath),
-    ...Object.keys(podFiles),
+    ...Object.keys(podFileNames),
     ...volumes,
   ];
   // Without an image, resolve only paths in /etc. The container has the host's symlinks there, and they may
@@ -157,15 +157,15 @@ async function volumesOf(
   const pathsToResolve = paths
     .map((path) => posix.resolve('/', path))
     .filter((path) => rootfs !== '' || isWithin(path, '/etc'));
-  const resolved = await Promise.all(
-    pathsToResolve.map(async (path) => [path, await resolvedWithin(rootfs, path)] as const),
+  const resolvedPaths = await Promise.all(
+    pathsToResolve.map(async (path) => [path, await resolveInRoot(rootfs, path)] as const),
   );
   const usesPodShm = sandbox.linux?.namespaceOptions.ipc !== 'NODE';
   return volumeMounts({
     directory,
     sandboxDirectory: sandbox.directory,
     mounts: await Promise.all(mounts),
-    resolved: new Map(resolved),
+    resolvedPaths: new Map(resolvedPaths),
     imageVolumes: await Promise.all(imageVolumes),
     shm: usesPodShm ? { source: shmPathOf(sandbox), namespace: `/proc/${pause.pid}/ns/mnt` } : undefined,
     usesUserNamespace: firstHostIdOf(sandbox) !== undefined,
@@ -184,13 +184,13 @@ async function buildBundle(
   assertIdsExist(identity, sandbox);
   if (securityContext?.apparmorLocalhost !== undefined && !securityContext.privileged) await assertAppArmor(world);
   const capabilities = capabilitiesOf(securityContext, node.capabilities);
-  const runcCanJoin = node.ociRuntime.name === 'runc' && cgroups?.controlsDevices === true;
+  const runcManagesCgroups = node.ociRuntime.name === 'runc' && cgroups?.controlsDevices === true;
   // Without runc's device cgroup, only `nodev` stops a container from opening device nodes that it creates.
   // Only the built-in runtime keeps that option on all mounts.
   const needsNodev =
     capabilities.includes('CAP_MKNOD') &&
     securityContext?.privileged !== true &&
-    !runcCanJoin &&
+    !runcManagesCgroups &&
     !isInUserNamespace();
   // A user namespace also needs the built-in runtime: crun and runc mount from within a user namespace, whose
   // root cannot enter the data directory.
@@ -209,7 +209,7 @@ async function buildBundle(
     devices: securityContext?.privileged === true ? await listHostDevices() : [],
     cgroups: (await cgroups?.mounts(...cgroupKey)) ?? {},
     writableSysfs: securityContext?.privileged === true && (await allowsWritableSysfs()),
-    cgroupsPath: runcCanJoin && runtime.name === 'runc' ? cgroups.path(...cgroupKey) : undefined,
+    cgroupsPath: runcManagesCgroups && runtime.name === 'runc' ? cgroups.path(...cgroupKey) : undefined,
     needsNodev,
     hasSingleId: hasSingleId(),
     ...filesystem,

@@ -30,11 +30,11 @@ export async function execInContainer(
   if (bundle === undefined || initProcess === undefined) throw new RuntimeError('the container is not running');
   const { env } = bundle.spec.process;
   const term = tty && !env.some((entry) => entry.startsWith('TERM=')) ? ['TERM=xterm'] : [];
-  const process = { ...bundle.spec.process, args: command, terminal: tty, env: [...env, ...term] };
+  const processSpec = { ...bundle.spec.process, args: command, terminal: tty, env: [...env, ...term] };
   const directory = `${containerDirectory}/${commandsFolder}/${world.random.id(8)}`;
   await world.disk.makeDirectory(directory);
   try {
-    const argv = await buildExecCommand(dependencies, bundle, { directory, process, pid: initProcess.pid });
+    const argv = await buildExecCommand(dependencies, bundle, { directory, process: processSpec, pid: initProcess.pid });
     // The pod's environment is passed in files, so that it cannot affect the programs that run outside the
     // container.
     const options = { argv, env: {}, workingDirectory: '/', tty: false, killSignal: 'SIGTERM' } as const;

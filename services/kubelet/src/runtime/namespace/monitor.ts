@@ -53,7 +53,7 @@ const cgroupMountPoint = '/sys/fs/cgroup';
  * Returns the command that performs the mount steps in `stage` and then runs the container. Rejects with
  * RuntimeError.
  */
-export function runCommand(
+export function buildRunCommand(
   dependencies: MonitorDependencies,
   bundle: Bundle,
   stage: Stage,

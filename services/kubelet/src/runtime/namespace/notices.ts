@@ -14,7 +14,7 @@ export class StartupNotices {
   readonly #world: World;
   readonly #finalWord: string;
   readonly #waitersByWord = new Map<string, () => void>();
-  readonly #received = new Set<string>();
+  readonly #receivedWords = new Set<string>();
 
   /** `finalWord` is the last word that the process writes. */
   constructor(world: World, finalWord: string) {
@@ -25,19 +25,19 @@ export class StartupNotices {
   /** Pass this as the `notice` option of `processes.spawn()`. Returns true after the final word. */
   readonly take = (text: string): boolean => {
     for (const word of text.split('\n')) {
-      this.#received.add(word);
+      this.#receivedWords.add(word);
       this.#waitersByWord.get(word)?.();
     }
-    return this.#received.has(this.#finalWord);
+    return this.#receivedWords.has(this.#finalWord);
   };
 
   has(word: string): boolean {
-    return this.#received.has(word);
+    return this.#receivedWords.has(word);
   }
 
   /** Resolves when the process has written `word` or has exited, and otherwise after 100 ms. */
   async waitFor(word: string, child: Pick<ChildProcess, 'exited'>): Promise<void> {
-    if (this.#received.has(word)) return;
+    if (this.#receivedWords.has(word)) return;
     await new Promise<void>((resolve) => {
       const timer = this.#world.timers.setTimeout(resolve, pollMs);
       const wake = () => {

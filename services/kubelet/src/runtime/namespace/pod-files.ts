@@ -7,7 +7,7 @@ import { formatResolvConf } from '../resolv-conf.js';
  * Returns the files that all containers of a pod share as /etc/hosts, /etc/hostname
  * and /etc/resolv.conf, by name.
  */
-export async function podFiles(
+export async function buildPodFiles(
   world: World,
   { hostNetwork, ip, additionalIps = [], name, linux }: PodSandbox,
 ): Promise<Readonly<Record<'etc-hosts' | 'etc-hostname' | 'resolv.conf', string>>> {

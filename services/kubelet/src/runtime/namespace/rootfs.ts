@@ -52,11 +52,11 @@ export interface Rootfs {
 export const rootfsMark = (directory: string) => [...directory.split('/').slice(-3), rootfsName].join('/');
 
 /** Describes how to assemble a container's root filesystem. Pure. */
-export function rootfsOf(options: RootfsOptions): Rootfs {
+export function planRootfs(options: RootfsOptions): Rootfs {
   const { directory, image, host } = options;
   if (image === undefined) return planHostRootfs(options);
   if (host.overlayOptions === undefined)
-    return { copies: [[image, `${directory}/${rootfsName}`]], steps: rootfsMount(options), overlayFolders: [] };
+    return { copies: [[image, `${directory}/${rootfsName}`]], steps: rootfsMountSteps(options), overlayFolders: [] };
   return {
     copies: [],
     steps: [folderStep('layers'), ...overlaySteps(options, { lower: image, at: rootfsName, index: 0 })],
@@ -67,7 +67,7 @@ export function rootfsOf(options: RootfsOptions): Rootfs {
 function planHostRootfs(options: RootfsOptions): Rootfs {
   const { parts, secret } = options.host;
   const pathInRootfs = (path: string) => `${rootfsName}${path}`;
-  const pathsOf = (kind: string) => parts.filter(({ exposure }) => exposure === kind).map(({ path }) => path);
+  const pathsExposedAs = (kind: string) => parts.filter(({ exposure }) => exposure === kind).map(({ path }) => path);
   const folders = new Set(
     [...emptyFolders, ...parts.map(({ path }) => posix.dirname(path))].flatMap(withParents),
   );
@@ -85,17 +85,17 @@ function planHostRootfs(options: RootfsOptions): Rootfs {
     return exposure === 'link' ? [{ type: 'link', at, target }] : [];
   };
   return {
-    copies: pathsOf('copy').map((path) => [path, `${options.directory}/${pathInRootfs(path)}`]),
+    copies: pathsExposedAs('copy').map((path) => [path, `${options.directory}/${pathInRootfs(path)}`]),
     steps: [
       folderStep('layers'),
-      ...rootfsMount(options),
+      ...rootfsMountSteps(options),
       ...[...folders].map((path) => folderStep(pathInRootfs(path), modeOf(path))),
       { type: 'link', at: pathInRootfs('/var/run'), target: '../run' },
       ...parts.flatMap(stepsForPart),
       ...secret.files.map((path): StageStep => ({ type: 'bind', at: pathInRootfs(path), source: '/dev/null' })),
       ...secret.directories.map((path): StageStep => ({ type: 'hideFolder', at: pathInRootfs(path) })),
     ],
-    overlayFolders: pathsOf('overlay'),
+    overlayFolders: pathsExposedAs('overlay'),
   };
 }
 
@@ -106,7 +106,7 @@ const withParents = (path: string): string[] =>
   path === '/' ? [] : [...withParents(posix.dirname(path)), path];
 
 /** Bind-mounts the folder onto itself, so that it can have its own mount options. */
-const rootfsMount = ({ allowsDevices }: RootfsOptions): StageStep[] => [
+const rootfsMountSteps = ({ allowsDevices }: RootfsOptions): StageStep[] => [
   folderStep(rootfsName),
   { type: 'bind', at: rootfsName, source: rootfsName },
   ...(allowsDevices ? [] : [{ type: 'noDevices' as const, at: rootfsName }]),

@@ -26,7 +26,7 @@ import { attachToContainer } from '../process/attach.js';
 import { listExecPids, killExecs } from '../process/exec.js';
 import { writeRecord } from '../process/files.js';
 import type { Image } from '../process/images.js';
-import { processStats, sharedNetworkPods } from '../process/stats.js';
+import { readProcessStats, sharedNetworkPods } from '../process/stats.js';
 import { type NodeIpv6Config, podIpv6Address } from '../second-family.js';
 import { shimCommand } from '../shim.js';
 import type { SocketSource } from '../socket-sources.js';
@@ -46,7 +46,7 @@ import { readBoundingCapabilities, resizeTerminal } from './host/host.adapter.js
 import { inspectHostLayout } from './host/host-layout.js';
 import { Launcher } from './host/launcher.js';
 import { chooseOciRuntime } from './host/oci-runtimes.js';
-import { refusesPivotRoot } from './host/preflight.js';
+import { isPivotRootForbidden } from './host/preflight.js';
 import { copyTools } from './host/tools.js';
 import { NamespaceImages, type RegistrySettings } from './image/images.js';
 import { type PodNetwork, setUpPodNetwork } from './network/pod-network.js';
@@ -164,7 +164,7 @@ export class NamespaceRuntime implements ContainerRuntime {
       Cgroups.open({ name: resourceNames.cgroup, parent: cgroupRoot, sleep }),
       copyTools(world, `${dataDirectory}/tools`),
       readBoundingCapabilities(),
-      refusesPivotRoot(world),
+      isPivotRootForbidden(world),
       setUpPodNetwork(world, network),
     ]);
     const nodeContext = {
@@ -317,7 +317,7 @@ export class NamespaceRuntime implements ContainerRuntime {
       notice: notices.take,
     });
     this.#events.started(containerId, child);
-    const process = await world.processes.reference(child.pid);
+    const process = await world.processes.referenceOf(child.pid);
     await waitUntilStarted(world, { directory, shim: process, waitForChange: () => notices.waitFor('ok', child) });
     await this.#inventory.save(containerId, { ...file, startedAtMs: world.clock.nowMs(), process, imageRef });
   }
@@ -380,7 +380,7 @@ export class NamespaceRuntime implements ContainerRuntime {
   ListContainerStats(request: StatsRequest = {}): Promise<ContainerStats[]> {
     const runningContainers = this.#inventory.runningContainers().filter(([id]) => isContainerRequested(request, id));
     if (this.#cgroups !== undefined) return readCgroupStats(this.#cgroups, runningContainers, request);
-    return processStats(runningContainers, (id, file) => this.#rootPids(id, file), request);
+    return readProcessStats(runningContainers, (id, file) => this.#findRootPids(id, file), request);
   }
 
   async ListPodSandboxStats(): Promise<PodSandboxStats[]> {
@@ -390,7 +390,7 @@ export class NamespaceRuntime implements ContainerRuntime {
   async ListSocketSources(): Promise<SocketSource[]> {
     const runningContainers = this.#inventory.runningContainers();
     return this.#inventory.sandboxes().flatMap((sandbox): SocketSource[] => {
-      if (sandbox.hostNetwork) return sharedNetworkPods([sandbox], runningContainers, this.#rootPids.bind(this));
+      if (sandbox.hostNetwork) return sharedNetworkPods([sandbox], runningContainers, this.#findRootPids.bind(this));
       return sandbox.pause ? [{ sandbox, namespacePath: `/proc/${sandbox.pause.pid}/ns/net` }] : [];
     });
   }
@@ -402,12 +402,12 @@ export class NamespaceRuntime implements ContainerRuntime {
   /** Kills containers that exceed their memory limit, if the kernel does not. To be called every second. */
   async enforceMemoryLimits(): Promise<void> {
     if (this.#cgroups !== undefined) return;
-    const findRootPids = (id: string, file: ContainerFile) => this.#rootPids(id, file);
+    const findRootPids = (id: string, file: ContainerFile) => this.#findRootPids(id, file);
     await killOverMemoryLimit(this.#inventory, { findRootPids, kill: (id) => this.StopContainer(id, 0) });
   }
 
   /** Returns the processes from which all processes of a container descend. */
-  async #rootPids(id: string, { process: shim }: ContainerFile): Promise<number[]> {
+  async #findRootPids(id: string, { process: shim }: ContainerFile): Promise<number[]> {
     const commandPids = await listExecPids(this.#options.world, this.#inventory.containerDirectory(id));
     return shim === undefined ? commandPids : [shim.pid, ...commandPids];
   }
@@ -466,7 +466,7 @@ export class NamespaceRuntime implements ContainerRuntime {
   }
 
   ImageStatus(image: string): Promise<Image | undefined> {
-    return this.#images.present(image);
+    return this.#images.findLocal(image);
   }
 
   PullImage(image: string, auth?: AuthConfig): Promise<Image> {
@@ -474,7 +474,7 @@ export class NamespaceRuntime implements ContainerRuntime {
   }
 
   PullProgress(image: string) {
-    return this.#images.progress(image);
+    return this.#images.pullProgress(image);
   }
 
   CollectImages(isDiskFull: () => Promise<boolean>): Promise<void> {

@@ -3,11 +3,11 @@ import type { ProcessReference, World } from '@kubelab/world';
 import { groupIdCount } from '../../machine/user-ids.adapter.js';
 import { type PodSandbox, RuntimeError } from '../cri.js';
 import { readText, writeScratch } from '../process/files.js';
-import { recordedProcess } from '../recorded.js';
+import { readRecordedProcess } from '../recorded.js';
 import type { MonitorDependencies } from './monitor.js';
 import { attachPod, type PodNetwork } from './network/pod-network.js';
 import { StartupNotices } from './notices.js';
-import { podFiles } from './pod-files.js';
+import { buildPodFiles } from './pod-files.js';
 import { sysctlsOf } from './sysctls.js';
 import { firstHostIdOf, idsPerPod } from './user-namespace.js';
 
@@ -35,9 +35,9 @@ export async function startPauseProcess(
   const { directory, hostNetwork, ip, additionalIps: [ipv6] = [] } = sandbox;
   const { disk, processes, clock } = world;
   const logPath = `${directory}/pause.log`;
-  const files = Object.entries(await podFiles(world, sandbox));
+  const files = Object.entries(await buildPodFiles(world, sandbox));
   const [[command, ...args]] = await Promise.all([
-    launcher.prepareCommand(`${directory}/${pausePlanFile}`, planOf(sandbox, launcher.architecture)),
+    launcher.prepareCommand(`${directory}/${pausePlanFile}`, buildPausePlan(sandbox, launcher.architecture)),
     disk.makeDirectory(shmPathOf(sandbox)),
     disk.remove(logPath),
     // Remove each file first, because an existing one would keep its old mode.
@@ -57,7 +57,7 @@ export async function startPauseProcess(
     detached: true,
     notice: notices.take,
   });
-  const pause = await processes.reference(child.pid);
+  const pause = await processes.referenceOf(child.pid);
   const deadlineMs = clock.monotonicMs() + startWaitMs;
   for (;;) {
     await notices.waitFor('ready', child);
@@ -70,16 +70,16 @@ export async function startPauseProcess(
   return pause;
 }
 
-function planOf(sandbox: PodSandbox, architecture: Architecture): Uint8Array {
+function buildPausePlan(sandbox: PodSandbox, architecture: Architecture): Uint8Array {
   const { hostNetwork, linux, name } = sandbox;
-  const { pid = 'CONTAINER', ipc: ipcMode = 'POD' } = linux?.namespaceOptions ?? {};
+  const { pid: pidMode = 'CONTAINER', ipc: ipcMode = 'POD' } = linux?.namespaceOptions ?? {};
   const firstId = firstHostIdOf(sandbox);
   return pausePlan({
     architecture,
     planFile: pausePlanFile,
     record: 'pause',
     shm: { path: shmPathOf(sandbox), sizeBytes: shmBytes },
-    namespaces: { network: !hostNetwork, uts: !hostNetwork, ipc: ipcMode === 'POD', pid: pid === 'POD' },
+    namespaces: { network: !hostNetwork, uts: !hostNetwork, ipc: ipcMode === 'POD', pid: pidMode === 'POD' },
     users: firstId === undefined ? undefined : { firstId, count: idsPerPod },
     hostname: linux?.hostname ?? name.slice(0, 63),
     sysctls: sysctlsOf(sandbox, groupIdCount()),
@@ -95,8 +95,8 @@ export async function killPauseProcess(
   directory: string,
   savedPause: ProcessReference | undefined,
 ): Promise<void> {
-  const recorded = await recordedProcess(world, `${directory}/pause`);
-  for (const pause of [savedPause, recorded]) if (pause !== undefined) await killGroup(world, pause);
+  const pauseFromPidFile = await readRecordedProcess(world, `${directory}/pause`);
+  for (const pause of [savedPause, pauseFromPidFile]) if (pause !== undefined) await killGroup(world, pause);
 }
 
 /** Resolves with true when the process has exited, or with false if SIGKILL had no effect. */

@@ -33,7 +33,7 @@ const maskedPaths = `/proc/asound /proc/acpi /proc/interrupts /proc/kcore /proc/
 );
 const readonlyPaths = ['/proc/bus', '/proc/fs', '/proc/irq', '/proc/sys', '/proc/sysrq-trigger'];
 const cgroupMountPoint = '/sys/fs/cgroup';
-const restricted = ['nosuid', 'noexec', 'nodev'];
+const restrictedOptions = ['nosuid', 'noexec', 'nodev'];
 const terminalGroup = 5;
 /** Older kernels, such as 6.12, read the option `gid` of devpts as a signed number of 32 bits. */
 const devptsGroupMax = 2 ** 31 - 1;
@@ -84,7 +84,7 @@ export function buildOciSpec(input: SpecInput): Spec {
   return {
     ociVersion: '1.0.2',
     root: { path: rootfsName, readonly },
-    process: processOf(input),
+    process: buildProcessSpec(input),
     mounts: input.needsNodev ? mounts.map(withNodev) : mounts,
     annotations: {
       'io.kubernetes.cri.container-name': config.name,
@@ -148,7 +148,7 @@ function withNodev(mount: Mount): Mount {
   return isDeviceMount ? mount : { ...mount, options: [...mount.options, 'nodev'] };
 }
 
-function processOf({ config, image, sandbox, identity, capabilities, hasSingleId }: SpecInput): Process {
+function buildProcessSpec({ config, image, sandbox, identity, capabilities, hasSingleId }: SpecInput): Process {
   const { fromImage, fromSpec } = commandOf(image, config);
   const args = [...fromImage, ...fromSpec];
   if (args.length === 0) throw new RuntimeError('no command specified');
@@ -175,12 +175,12 @@ function processOf({ config, image, sandbox, identity, capabilities, hasSingleId
 }
 
 function namespacesOf({ sandbox, pausePid, targetPid }: SpecInput): Namespace[] {
-  const { pid = 'CONTAINER', ipc: ipcMode = 'POD' } = sandbox.linux?.namespaceOptions ?? {};
+  const { pid: pidMode = 'CONTAINER', ipc: ipcMode = 'POD' } = sandbox.linux?.namespaceOptions ?? {};
   const podNamespace = (type: Namespace['type'], name: string): Namespace => ({
     type,
     path: `/proc/${pausePid}/ns/${name}`,
   });
-  const pids: Record<typeof pid, Namespace[]> = {
+  const pidNamespacesByMode: Record<typeof pidMode, Namespace[]> = {
     CONTAINER: [
       targetPid === undefined ? { type: 'pid' } : { type: 'pid', path: `/proc/${targetPid}/ns/pid` },
     ],
@@ -190,7 +190,7 @@ function namespacesOf({ sandbox, pausePid, targetPid }: SpecInput): Namespace[] 
   return [
     { type: 'mount' },
     { type: 'cgroup' },
-    ...pids[pid],
+    ...pidNamespacesByMode[pidMode],
     ...(sandbox.hostNetwork ? [] : [podNamespace('network', 'net'), podNamespace('uts', 'uts')]),
     ...(ipcMode === 'NODE' ? [] : [podNamespace('ipc', 'ipc')]),
   ];
@@ -239,7 +239,7 @@ function kernelMounts(input: SpecInput, privileged: boolean): Mount[] {
   const terminals = hasSingleId || terminalHostGid > devptsGroupMax ? [] : [`gid=${terminalHostGid}`];
   const hasHierarchies = Object.keys(cgroups).some((path) => path !== cgroupMountPoint);
   return [
-    mountOfType('proc', '/proc', ...restricted),
+    mountOfType('proc', '/proc', ...restrictedOptions),
     mountOfType('tmpfs', '/dev', 'nosuid', 'strictatime', 'mode=755', 'size=65536k'),
     mountOfType(
       'devpts',
@@ -254,13 +254,13 @@ function kernelMounts(input: SpecInput, privileged: boolean): Mount[] {
     // An ordinary user cannot mount the host's POSIX message queues.
     ...(sandbox.linux?.namespaceOptions.ipc === 'NODE'
       ? []
-      : [mountOfType('mqueue', '/dev/mqueue', ...restricted)]),
+      : [mountOfType('mqueue', '/dev/mqueue', ...restrictedOptions)]),
     ...devices.map((path) => bindMount(path, path)),
-    mountOfType('sysfs', '/sys', ...restricted, writableSysfs ? 'rw' : 'ro'),
-    ...(hasHierarchies ? [mountOfType('tmpfs', cgroupMountPoint, ...restricted, 'mode=755', 'size=4k')] : []),
+    mountOfType('sysfs', '/sys', ...restrictedOptions, writableSysfs ? 'rw' : 'ro'),
+    ...(hasHierarchies ? [mountOfType('tmpfs', cgroupMountPoint, ...restrictedOptions, 'mode=755', 'size=4k')] : []),
     // A whole hierarchy is shared with the node, so it is always read-only.
     ...Object.entries(cgroups).map(([path, folder]) =>
-      bindMount(folder, path, ...restricted, folder === path ? 'ro' : cgroupAccess),
+      bindMount(folder, path, ...restrictedOptions, folder === path ? 'ro' : cgroupAccess),
     ),
   ];
 }

@@ -3,7 +3,7 @@ import type { ProcessReference, World } from '@kubelab/world';
 import { readLogTail } from '../../log/reader.js';
 import { RuntimeError } from '../cri.js';
 import { waitForLogDrain } from '../log-writer.js';
-import { recordedProcess } from '../recorded.js';
+import { readRecordedProcess } from '../recorded.js';
 import { hasStarted, startError } from './monitor.js';
 import { killGroup } from './sandbox.js';
 
@@ -54,7 +54,7 @@ export async function killRecordedProcesses(
   recordNames: readonly string[] = ['shim', monitorFiles.record],
 ): Promise<void> {
   for (const name of recordNames) {
-    const process = await recordedProcess(world, `${directory}/${name}`);
+    const process = await readRecordedProcess(world, `${directory}/${name}`);
     if (process !== undefined) await killGroup(world, process);
   }
 }

@@ -12,7 +12,7 @@ tcp_keepalive_time tcp_fin_timeout tcp_keepalive_intvl tcp_keepalive_probes tcp_
 const safeForTuning = ['net/ipv4/tcp_slow_start_after_idle', 'net/ipv4/tcp_notsent_lowat'];
 
 /** A sysctl's name uses dots or slashes as separators. No safe name has both. */
-const pathOf = (name: string) => (name.includes('/') ? name : name.replaceAll('.', '/'));
+const toSysctlPath = (name: string) => (name.includes('/') ? name : name.replaceAll('.', '/'));
 
 /** Returns an error message if the pod sets a forbidden sysctl, and undefined otherwise. Pure. */
 export function findSysctlProblem(
@@ -23,7 +23,7 @@ export function findSysctlProblem(
   const affectsHost = (path: string) =>
     path.startsWith('net/') ? hostNetwork : linux?.namespaceOptions.ipc === 'NODE';
   const unsafe = Object.keys(linux?.sysctls ?? {}).find(
-    (name) => !allowedSysctls.includes(pathOf(name)) || affectsHost(pathOf(name)),
+    (name) => !allowedSysctls.includes(toSysctlPath(name)) || affectsHost(toSysctlPath(name)),
   );
   return unsafe === undefined
     ? undefined
@@ -41,7 +41,7 @@ export function sysctlsOf({ linux, hostNetwork }: PodSandboxConfig, groupCount: 
     'net/ipv4/ping_group_range': `0 ${Math.min(groupCount, 2 ** 31) - 1}`,
   };
   const podSysctls = Object.entries(linux?.sysctls ?? {}).map(
-    ([name, value]) => [pathOf(name), value] as const,
+    ([name, value]) => [toSysctlPath(name), value] as const,
   );
   return Object.entries({ ...(hostNetwork ? {} : defaults), ...Object.fromEntries(podSysctls) });
 }

@@ -5,7 +5,7 @@ import type { Mount } from '../cri.js';
 import { rootfsName } from './rootfs.js';
 
 /** Files in /etc that belong to the pod, with their names in its sandbox's folder. */
-export const podFiles = {
+export const podFileNames = {
   '/etc/hosts': 'etc-hosts',
   '/etc/hostname': 'etc-hostname',
   '/etc/resolv.conf': 'resolv.conf',
@@ -25,7 +25,7 @@ export interface VolumeMountsOptions {
    * Maps mount paths to their locations after resolving the image's symlinks. Some OCI runtimes cannot mount
    * onto a dangling symlink.
    */
-  readonly resolved: ReadonlyMap<string, string>;
+  readonly resolvedPaths: ReadonlyMap<string, string>;
   /** The image's VOLUMEs. `contentFolder` is the folder's path without links; undefined if the image has none. */
   readonly imageVolumes: readonly { readonly path: string; readonly contentFolder: string | undefined }[];
   /**
@@ -83,7 +83,7 @@ export function volumeMounts(options: VolumeMountsOptions): {
   };
   for (const mount of options.mounts)
     addMount(mount.containerPath, () => (mount.image ? prepareImageSource(mount) : sourceOf(mount)), mountOptionsOf(mount));
-  for (const [path, name] of Object.entries(podFiles))
+  for (const [path, name] of Object.entries(podFileNames))
     addMount(path, () => sourceOf({ hostPath: `${sandboxDirectory}/${name}` }));
   if (!mounts.has('/dev'))
     addMount('/dev/shm', () =>
@@ -102,7 +102,7 @@ export function volumeMounts(options: VolumeMountsOptions): {
   const resolvedMounts = [...mounts.values()].map((mount) => {
     // Resolve only the outermost mount point, because a volume hides the image's symlinks below it.
     const [outermostPath = ''] = [...mounts.keys()].filter((path) => isWithin(mount.destination, path)).sort();
-    const destination = `${options.resolved.get(outermostPath) ?? outermostPath}${mount.destination.slice(outermostPath.length)}`;
+    const destination = `${options.resolvedPaths.get(outermostPath) ?? outermostPath}${mount.destination.slice(outermostPath.length)}`;
     return { ...mount, destination };
   });
   const depthOf = ({ destination }: OciMount) => destination.split('/').length;

@@ -51,7 +51,7 @@ export async function attachToContainer(world: World, options: AttachOptions): P
     write: async (data) => stdinWriter?.write(data),
     endInput: () => stdinWriter?.endInput(),
     resize: async (size) => {
-      if (tty) await (options.resize?.(size) ?? resize(world, directory, size));
+      if (tty) await (options.resize?.(size) ?? resizeScriptTerminal(world, directory, size));
     },
     close: () => {
       detachController.abort();
@@ -99,7 +99,7 @@ function followOutput(world: World, { directory, status }: AttachOptions, detach
   return { openStream, exited };
 }
 
-async function resize(world: World, directory: string, size: { columns: number; rows: number }) {
+async function resizeScriptTerminal(world: World, directory: string, size: { columns: number; rows: number }) {
   const readReport = async () => terminalReport((await readText(world, `${directory}/tty`)) ?? '');
   let terminalInfo = await readReport();
   for (let waitedMs = 0; terminalInfo === undefined && waitedMs < terminalWaitMs; waitedMs += pollMs) {

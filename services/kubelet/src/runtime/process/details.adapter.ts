@@ -6,7 +6,7 @@ import { readAnonymousBytes, statFields } from './proc.adapter.js';
 
 const ticksPerSecond = 100;
 /** Reads are synchronous, so the loop yields to the event loop after this many processes. */
-const readsMax = 32;
+const processesPerYield = 32;
 
 /** Returns undefined if the kubelet may not read the file, and '' if the process has exited. */
 function readProcFile(pid: number, name: string): string | undefined {
@@ -21,11 +21,11 @@ function readProcFile(pid: number, name: string): string | undefined {
 }
 
 /** Adds up the metrics in /proc for these processes and the children that they have waited for. */
-export async function processDetails(pids: readonly number[]): Promise<ContainerDetails> {
+export async function readProcessDetails(pids: readonly number[]): Promise<ContainerDetails> {
   const stats: ((field: number) => number)[] = [];
   const ioTexts: (string | undefined)[] = [];
   for (const [index, pid] of pids.entries()) {
-    if (index % readsMax === readsMax - 1) await setImmediate();
+    if (index % processesPerYield === processesPerYield - 1) await setImmediate();
     stats.push(statFields(readProcFile(pid, 'stat') ?? ''));
     ioTexts.push(readProcFile(pid, 'io'));
   }

@@ -91,7 +91,7 @@ export async function startExec(
       throw new RuntimeError(`exec: "${command}": ${messageOf(error)}`);
     });
   const recordPath = `${directory}/execs/${child.pid}`;
-  const reference = await world.processes.reference(child.pid);
+  const reference = await world.processes.referenceOf(child.pid);
   try {
     if (reference !== undefined) {
       await world.disk.makeDirectory(`${directory}/execs`);

@@ -6,12 +6,12 @@ import { setImmediate } from 'node:timers/promises';
 const tickNanos = 10_000_000;
 const pageBytes = 4_096;
 /** The number of files that are read at a time. */
-const readsMax = 64;
+const batchSize = 64;
 
 /** A process as described in /proc/PID/stat. */
 export interface ProcessRow {
   readonly pid: number;
-  readonly parent: number;
+  readonly parentPid: number;
   readonly session: number;
   /** CPU time of the process and of its children that it has waited for. */
   readonly cpuNanoSeconds: number;
@@ -23,13 +23,13 @@ export interface ProcessRow {
  * generates these files within microseconds. Reading them through libuv's thread pool would take ten times as
  * long, so they are read synchronously, yielding to the event loop between batches.
  */
-export async function processTable(): Promise<ProcessRow[] | undefined> {
+export async function readProcessTable(): Promise<ProcessRow[] | undefined> {
   const entryNames = await readdir('/proc').catch(() => undefined);
   const pids = entryNames?.filter((name) => /^\d+$/.test(name));
   if (pids === undefined || pids.length === 0) return undefined;
   const rows: ProcessRow[] = [];
-  for (let batchStart = 0; batchStart < pids.length; batchStart += readsMax) {
-    for (const pid of pids.slice(batchStart, batchStart + readsMax)) {
+  for (let batchStart = 0; batchStart < pids.length; batchStart += batchSize) {
+    for (const pid of pids.slice(batchStart, batchStart + batchSize)) {
       const row = parseStat(readStat(pid));
       if (row !== undefined) rows.push(row);
     }
@@ -54,13 +54,13 @@ function readStat(pid: string): string {
  */
 export async function readAnonymousBytes(pids: readonly number[]): Promise<number> {
   let pages = 0;
-  for (let batchStart = 0; batchStart < pids.length; batchStart += readsMax) {
+  for (let batchStart = 0; batchStart < pids.length; batchStart += batchSize) {
     const texts = pids
-      .slice(batchStart, batchStart + readsMax)
+      .slice(batchStart, batchStart + batchSize)
       .map((pid) => readFile(`/proc/${pid}/statm`, 'utf8').catch(() => ''));
     for (const text of await Promise.all(texts)) {
-      const [, resident = 0, shared = 0] = text.split(' ').map(Number);
-      pages += Math.max(0, resident - shared);
+      const [, residentPages = 0, shared = 0] = text.split(' ').map(Number);
+      pages += Math.max(0, residentPages - shared);
     }
   }
   return pages * pageBytes;
@@ -70,7 +70,7 @@ export async function readAnonymousBytes(pids: readonly number[]): Promise<numbe
  * Like `readAnonymousBytes`, but shared pages count only once, as in a cgroup. The kernel has to walk every page,
  * so this takes much longer. Falls back to `readAnonymousBytes` on kernels before 5.3.
  */
-export async function proportionalAnonymousBytes(pids: readonly number[]): Promise<number> {
+export async function readProportionalAnonymousBytes(pids: readonly number[]): Promise<number> {
   let bytes = 0;
   for (const pid of pids) {
     const text = await readFile(`/proc/${pid}/smaps_rollup`, 'utf8').catch(() => '');
@@ -97,7 +97,7 @@ export function parseStat(text: string): ProcessRow | undefined {
   const ticks = fieldAt(14) + fieldAt(15) + fieldAt(16) + fieldAt(17);
   return {
     pid: Number.parseInt(text, 10),
-    parent: fieldAt(4),
+    parentPid: fieldAt(4),
     session: fieldAt(6),
     cpuNanoSeconds: ticks * tickNanos,
     rssBytes: fieldAt(24) * pageBytes,

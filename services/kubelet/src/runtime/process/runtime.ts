@@ -25,7 +25,7 @@ import { copyImageVolumes } from '../image-volume.adapter.js';
 import { Inventory, type SharedNode } from '../inventory.js';
 import { LogWriterProcess, makePipe, waitForLogDrain } from '../log-writer.js';
 import { killOverMemoryLimit } from '../memory-limits.js';
-import { recordedProcess } from '../recorded.js';
+import { readRecordedProcess } from '../recorded.js';
 import { shimCommand } from '../shim.js';
 import type { SocketSource } from '../socket-sources.js';
 import { attachToContainer } from './attach.js';
@@ -36,7 +36,7 @@ import { type DnsServers, PodDnsSetup } from './names.js';
 import { addPodAddress, podInterfaceOf, type NetworkMode, removePodAddress } from './network.js';
 import { hostPathOf, replaceTerminationLogPath } from './paths.js';
 import { findContainerProblem, findSandboxProblem } from './refusals.js';
-import { processStats, sharedNetworkPods } from './stats.js';
+import { readProcessStats, sharedNetworkPods } from './stats.js';
 import { connectTcp } from './tcp.adapter.js';
 
 const stopPollMs = 50;
@@ -113,7 +113,7 @@ export class ProcessRuntime implements ContainerRuntime {
       container: async ({ startedAtMs }, directory) => {
         // The previous kubelet exited while starting this container, so the container is killed and started
         // again.
-        const strayShim = startedAtMs === 0 ? await recordedProcess(world, `${directory}/shim`) : undefined;
+        const strayShim = startedAtMs === 0 ? await readRecordedProcess(world, `${directory}/shim`) : undefined;
         if (strayShim !== undefined) await world.processes.signal(strayShim, 'SIGKILL', { group: true });
         // Kill the exec commands, whose clients were connected through the previous kubelet.
         await killExecs(world, directory);
@@ -202,7 +202,7 @@ export class ProcessRuntime implements ContainerRuntime {
       detached: true,
     });
     this.#events.started(containerId, child);
-    const reference = await world.processes.reference(child.pid);
+    const reference = await world.processes.referenceOf(child.pid);
     await this.#inventory.save(containerId, {
       ...file,
       startedAtMs: world.clock.nowMs(),
@@ -240,8 +240,8 @@ export class ProcessRuntime implements ContainerRuntime {
         Object.fromEntries(config.mounts.map((mount) => [mount.containerPath, mount.hostPath])),
       ),
     };
-    const preload = `--require ${JSON.stringify(preloadPath)}`;
-    env.NODE_OPTIONS = env.NODE_OPTIONS === undefined ? preload : `${preload} ${env.NODE_OPTIONS}`;
+    const preloadFlag = `--require ${JSON.stringify(preloadPath)}`;
+    env.NODE_OPTIONS = env.NODE_OPTIONS === undefined ? preloadFlag : `${preloadFlag} ${env.NODE_OPTIONS}`;
     const defaultDirectory = image.workingDir === '' ? sandbox.directory : mapImagePath(image.workingDir);
     const workingDirectory =
       config.workingDir === undefined ? defaultDirectory : toHostPath(config.workingDir);
@@ -252,9 +252,9 @@ export class ProcessRuntime implements ContainerRuntime {
       );
     // Shells drop environment variables whose names are not valid in a shell, so `env` sets them.
     const nonShellVariables = Object.entries(env).filter(([name]) => !/^[A-Za-z_]\w*$/.test(name));
-    const pairs = nonShellVariables.map(([name, value]) => `${name}=${value}`);
-    const prefix = pairs.length === 0 ? [] : ['/usr/bin/env', ...pairs];
-    const wrapCommand: Command['wrapCommand'] = (commandParts) => this.#dns.wrapCommand(sandbox, [...prefix, ...commandParts]);
+    const assignments = nonShellVariables.map(([name, value]) => `${name}=${value}`);
+    const envPrefix = assignments.length === 0 ? [] : ['/usr/bin/env', ...assignments];
+    const wrapCommand: Command['wrapCommand'] = (commandParts) => this.#dns.wrapCommand(sandbox, [...envPrefix, ...commandParts]);
     return { argv: await wrapCommand(argv), env, workingDirectory, wrapCommand };
   }
 
@@ -270,19 +270,19 @@ export class ProcessRuntime implements ContainerRuntime {
 
   async StopContainer(containerId: string, timeoutMs: number): Promise<void> {
     const { world } = this.#options;
-    const { process } = this.#inventory.requireContainer(containerId);
-    if (process === undefined) return;
+    const { process: shim } = this.#inventory.requireContainer(containerId);
+    if (shim === undefined) return;
     const deadlineMs = world.clock.monotonicMs() + timeoutMs;
     // Signal only the shim, which forwards SIGTERM to the command, as runtimes signal
     // only process 1 of a container.
-    if (timeoutMs > 0) await world.processes.signal(process, 'SIGTERM');
+    if (timeoutMs > 0) await world.processes.signal(shim, 'SIGTERM');
     while (world.clock.monotonicMs() < deadlineMs) {
       if ((await this.ContainerStatus(containerId))?.state !== 'CONTAINER_RUNNING') return;
       await world.timers.sleep(stopPollMs);
     }
-    await this.#killTerminalSession(containerId, process);
-    await world.processes.signal(process, 'SIGKILL', { group: true });
-    while (await world.processes.isAlive(process)) await world.timers.sleep(stopPollMs);
+    await this.#killTerminalSession(containerId, shim);
+    await world.processes.signal(shim, 'SIGKILL', { group: true });
+    while (await world.processes.isAlive(shim)) await world.timers.sleep(stopPollMs);
     await this.ContainerStatus(containerId);
   }
 
@@ -292,7 +292,7 @@ export class ProcessRuntime implements ContainerRuntime {
     const terminalInfo = terminalReport(
       (await readText(world, `${this.#inventory.containerDirectory(containerId)}/tty`)) ?? '',
     );
-    const leader = terminalInfo === undefined ? undefined : await world.processes.reference(terminalInfo.pid);
+    const leader = terminalInfo === undefined ? undefined : await world.processes.referenceOf(terminalInfo.pid);
     // The pid cannot be reused while the shim still waits for the process.
     if (leader === undefined || !(await world.processes.isAlive(shim))) return;
     await world.processes.signal(leader, 'SIGKILL', { group: true });
@@ -314,14 +314,14 @@ export class ProcessRuntime implements ContainerRuntime {
 
   ListContainerStats(request: StatsRequest = {}): Promise<ContainerStats[]> {
     const runningContainers = this.#inventory.runningContainers().filter(([id]) => isContainerRequested(request, id));
-    return processStats(runningContainers, (id, file) => this.#rootPids(id, file), request);
+    return readProcessStats(runningContainers, (id, file) => this.#findRootPids(id, file), request);
   }
 
   async ListSocketSources(): Promise<SocketSource[]> {
     return sharedNetworkPods(
       this.#inventory.sandboxes(),
       this.#inventory.runningContainers(),
-      this.#rootPids.bind(this),
+      this.#findRootPids.bind(this),
     );
   }
 
@@ -346,20 +346,20 @@ export class ProcessRuntime implements ContainerRuntime {
    */
   enforceMemoryLimits(): Promise<void> {
     return killOverMemoryLimit(this.#inventory, {
-      findRootPids: (id, file) => this.#rootPids(id, file),
-      kill: async (id, { process }) => {
-        if (process === undefined) return;
-        await this.#killTerminalSession(id, process);
-        await this.#options.world.processes.signal(process, 'SIGKILL', { group: true });
+      findRootPids: (id, file) => this.#findRootPids(id, file),
+      kill: async (id, { process: shim }) => {
+        if (shim === undefined) return;
+        await this.#killTerminalSession(id, shim);
+        await this.#options.world.processes.signal(shim, 'SIGKILL', { group: true });
       },
     });
   }
 
-  async #rootPids(id: string, { process }: ContainerFile): Promise<number[]> {
+  async #findRootPids(id: string, { process: shim }: ContainerFile): Promise<number[]> {
     const { world } = this.#options;
     const directory = this.#inventory.containerDirectory(id);
     const report = await readText(world, `${directory}/tty`);
-    return [process?.pid, terminalReport(report ?? '')?.pid, ...(await listExecPids(world, directory))].filter(
+    return [shim?.pid, terminalReport(report ?? '')?.pid, ...(await listExecPids(world, directory))].filter(
       (pid) => pid !== undefined,
     );
   }
@@ -387,14 +387,14 @@ export class ProcessRuntime implements ContainerRuntime {
   async #refreshContainer(id: string, file: ContainerFile): Promise<ContainerFile> {
     if (file.startedAtMs === 0 || file.exitCode !== undefined) return file;
     const { world } = this.#options;
-    const { process } = file;
-    if (process !== undefined && this.#events.isKnownRunning(id)) return file;
+    const { process: shim } = file;
+    if (shim !== undefined && this.#events.isKnownRunning(id)) return file;
     // `process` is undefined if the command exited before its reference could be read.
-    const isShimAlive = process !== undefined && (await world.processes.isAlive(process));
+    const isShimAlive = shim !== undefined && (await world.processes.isAlive(shim));
     const text = await readText(world, `${this.#inventory.containerDirectory(id)}/exit`);
     if (text === undefined && isShimAlive) return file;
-    if (text === undefined && process !== undefined)
-      await world.processes.signal(process, 'SIGKILL', { group: true });
+    if (text === undefined && shim !== undefined)
+      await world.processes.signal(shim, 'SIGKILL', { group: true });
     await killExecs(world, this.#inventory.containerDirectory(id));
     await waitForLogDrain(world, this.#inventory.containerDirectory(id));
     const interrupted = await world.disk.exists(`${this.#inventory.containerDirectory(id)}/${interruptedFile}`);

@@ -4,8 +4,8 @@
 import type { ContainerFile } from '../container-file.js';
 import type { ContainerStats, StatsRequest } from '../cri-stats.js';
 import type { SharedNetworkPod } from '../socket-sources.js';
-import { processDetails } from './details.adapter.js';
-import { type ProcessRow, processTable } from './proc.adapter.js';
+import { readProcessDetails } from './details.adapter.js';
+import { type ProcessRow, readProcessTable } from './proc.adapter.js';
 
 export interface ProcessUsage {
   readonly cpuNanoSeconds: number;
@@ -28,12 +28,12 @@ export function sharedNetworkPods(
 }
 
 /** Measures containers without cgroups. Returns nothing where there is no /proc. */
-export async function processStats(
+export async function readProcessStats(
   containers: readonly (readonly [id: string, file: ContainerFile])[],
   leadersOf: (id: string, file: ContainerFile) => Promise<readonly number[]>,
   { withDetails = false }: StatsRequest,
 ): Promise<ContainerStats[]> {
-  const table = containers.length === 0 ? undefined : await processTable();
+  const table = containers.length === 0 ? undefined : await readProcessTable();
   if (table === undefined) return [];
   return Promise.all(
     containers.map(async ([id, file]) => {
@@ -42,7 +42,7 @@ export async function processStats(
       const { cpuNanoSeconds, rssBytes, processes } = processUsageOf(table, leaders);
       const stats = { id, podSandboxId, name: config.name, cpuNanoSeconds, memoryBytes: rssBytes, processes };
       if (!withDetails) return stats;
-      const details = await processDetails(processTreeOf(table, leaders).map(({ pid }) => pid));
+      const details = await readProcessDetails(processTreeOf(table, leaders).map(({ pid }) => pid));
       const memoryLimitBytes = config.linux?.resources.memoryLimitInBytes ?? 0;
       return { ...stats, details: { usageBytes: rssBytes, memoryLimitBytes, ...details } };
     }),
@@ -67,8 +67,8 @@ export function processUsageOf(table: readonly ProcessRow[], leaders: readonly n
 export function processTreeOf(table: readonly ProcessRow[], leaders: readonly number[]): ProcessRow[] {
   const childrenByPid = new Map<number, ProcessRow[]>();
   for (const row of table) {
-    const siblings = childrenByPid.get(row.parent);
-    if (siblings === undefined) childrenByPid.set(row.parent, [row]);
+    const siblings = childrenByPid.get(row.parentPid);
+    if (siblings === undefined) childrenByPid.set(row.parentPid, [row]);
     else siblings.push(row);
   }
   const containerProcesses = new Map<number, ProcessRow>();

@@ -1,7 +1,7 @@
 // Creates and rotates the log files that a CRI runtime (containerd or CRI-O) writes container output to.
 
 import type { World } from '@kubelab/world';
-import { partsOf, removePart } from '../../log/parts.js';
+import { listParts, removePart } from '../../log/parts.js';
 import { runScriptFile } from '../namespace/shell.js';
 
 /** The same limits as in the kubelet's own log writer (log/writer.adapter.ts). */
@@ -20,7 +20,7 @@ export async function createLog({ disk, ...world }: World, directory: string): P
 /** Begins a new file if the newest is full. Returns whether the runtime has to open the log again. */
 export async function rotateLog(world: World, directory: string): Promise<boolean> {
   const { disk } = world;
-  const parts = await partsOf(world, `${directory}/log`);
+  const parts = await listParts(world, `${directory}/log`);
   const newestPart = parts.at(-1);
   if (newestPart === undefined) return false;
   const file = await disk.open(`${directory}/log/${newestPart}`);

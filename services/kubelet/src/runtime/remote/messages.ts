@@ -19,11 +19,11 @@ import {
  * with only the fields that the kubelet uses. Other fields are skipped when reading.
  */
 
-const pair = message({ key: text(1), value: text(2) });
+const mapEntry = message({ key: text(1), value: text(2) });
 /** A protobuf map has the format of a list of pairs. */
-const pairs = (fieldNumber: number) => messageList(fieldNumber, () => pair);
+const mapField = (fieldNumber: number) => messageList(fieldNumber, () => mapEntry);
 
-export type Pairs = readonly Message<typeof pair>[];
+export type Pairs = readonly Message<typeof mapEntry>[];
 export const toPairs = (record: Readonly<Record<string, string>>): Pairs =>
   Object.entries(record).map(([key, value]) => ({ key, value }));
 export const fromPairs = (list: Pairs): Record<string, string> =>
@@ -58,15 +58,15 @@ const sandboxSecurity = message({
 const linuxSandbox = message({
   cgroupParent: text(1),
   securityContext: packedReader(2, () => sandboxSecurity),
-  sysctls: pairs(3),
+  sysctls: mapField(3),
 });
 export const sandboxConfig = message({
   metadata: packedReader(1, () => sandboxMetadata),
   hostname: text(2),
   logDirectory: text(3),
   portMappings: messageList(5, () => portMapping),
-  labels: pairs(6),
-  annotations: pairs(7),
+  labels: mapField(6),
+  annotations: mapField(7),
   linux: packedReader(8, () => linuxSandbox),
 });
 export type SandboxConfig = MessageInput<typeof sandboxConfig>;
@@ -77,8 +77,8 @@ const sandbox = message({
   metadata: packedReader(2, () => sandboxMetadata),
   state: choice(3, sandboxStates),
   createdAt: int64(4),
-  labels: pairs(5),
-  annotations: pairs(6),
+  labels: mapField(5),
+  annotations: mapField(6),
 });
 export type Sandbox = Message<typeof sandbox>;
 const podIp = message({ ip: text(1) });
@@ -156,8 +156,8 @@ export const containerConfig = message({
   workingDir: text(5),
   envs: messageList(6, () => keyValue),
   mounts: messageList(7, () => mount),
-  labels: pairs(9),
-  annotations: pairs(10),
+  labels: mapField(9),
+  annotations: mapField(10),
   logPath: text(11),
   stdin: bool(12),
   stdinOnce: bool(13),
@@ -180,8 +180,8 @@ const container = message({
   imageRef: text(5),
   state: choice(6, containerStates),
   createdAt: int64(7),
-  labels: pairs(8),
-  annotations: pairs(9),
+  labels: mapField(8),
+  annotations: mapField(9),
 });
 export type Container = Message<typeof container>;
 const containerStatus = message({
@@ -240,7 +240,7 @@ const runtimeFeatures = message({ supplementalGroupsPolicy: bool(1) });
 const emptyMessage = message({});
 const sandboxId = message({ podSandboxId: text(1) });
 const containerId = message({ containerId: text(1) });
-const labelFilter = (fieldNumber: number) => message({ labelSelector: pairs(fieldNumber) });
+const labelFilter = (fieldNumber: number) => message({ labelSelector: mapField(fieldNumber) });
 
 const defineMethod = <Request, RequestIn, Response, ResponseIn>(
   service: 'RuntimeService' | 'ImageService',
@@ -264,7 +264,7 @@ export const criMethods = {
     message({ verbose: bool(1) }),
     message({
       status: packedReader(1, () => message({ conditions: messageList(1, () => runtimeCondition) })),
-      info: pairs(2),
+      info: mapField(2),
       runtimeHandlers: messageList(3, () => runtimeHandler),
       features: packedReader(4, () => runtimeFeatures),
     }),
@@ -287,7 +287,7 @@ export const criMethods = {
     'RuntimeService',
     'PodSandboxStatus',
     message({ podSandboxId: text(1), verbose: bool(2) }),
-    message({ status: packedReader(1, () => sandboxStatus), info: pairs(2) }),
+    message({ status: packedReader(1, () => sandboxStatus), info: mapField(2) }),
   ),
   listPodSandbox: defineMethod(
     'RuntimeService',

@@ -15,7 +15,7 @@ import {
 } from '../cri.js';
 import { type ContainerStats, isContainerRequested, type PodSandboxStats, type StatsRequest } from '../cri-stats.js';
 import { removeWithMounts } from '../mounts.adapter.js';
-import { podFiles } from '../namespace/pod-files.js';
+import { buildPodFiles } from '../namespace/pod-files.js';
 import { writeScratch } from '../process/files.js';
 import type { Image } from '../process/images.js';
 import type { SocketSource } from '../socket-sources.js';
@@ -150,7 +150,7 @@ export class RemoteRuntime implements ContainerRuntime {
     const createdPod = this.#pods.get(config.uid);
     if (createdPod === undefined)
       throw new RuntimeError('the runtime does not list the sandbox that it created');
-    for (const [name, text] of Object.entries(await podFiles(world, createdPod.sandbox)))
+    for (const [name, text] of Object.entries(await buildPodFiles(world, createdPod.sandbox)))
       await writeScratch(world, `${directory}/${name}`, text, 0o644);
     return createdPod.sandbox;
   }
@@ -229,7 +229,7 @@ export class RemoteRuntime implements ContainerRuntime {
       (await this.#call(criMethods.imageStatus, { image: { image: name } })).image;
     const imageUser = await resolveImageUser(config, () => inspectImage(config.image));
     const { pidTarget } = config.linux?.securityContext ?? {};
-    const targetId = pidTarget === undefined ? undefined : this.#remoteId(pidTarget);
+    const targetId = pidTarget === undefined ? undefined : this.#requireRemoteId(pidTarget);
     const id = `${podSandboxId}_${config.name}_${config.attempt}`;
     const directory = this.#containerDirectory(id);
     await createLog(world, directory);
@@ -248,7 +248,7 @@ export class RemoteRuntime implements ContainerRuntime {
   }
 
   async StartContainer(containerId: string): Promise<void> {
-    await this.#call(criMethods.startContainer, { containerId: this.#remoteId(containerId) });
+    await this.#call(criMethods.startContainer, { containerId: this.#requireRemoteId(containerId) });
   }
 
   async StopContainer(containerId: string, timeoutMs: number): Promise<void> {
@@ -275,7 +275,7 @@ export class RemoteRuntime implements ContainerRuntime {
 
   async UpdateContainerResources(containerId: string, resources: LinuxContainerResources): Promise<void> {
     const linux = toResources(resources);
-    await this.#call(criMethods.updateContainerResources, { containerId: this.#remoteId(containerId), linux });
+    await this.#call(criMethods.updateContainerResources, { containerId: this.#requireRemoteId(containerId), linux });
   }
 
   async ListContainers(podSandboxId?: string): Promise<ContainerStatus[]> {
@@ -293,10 +293,10 @@ export class RemoteRuntime implements ContainerRuntime {
 
   /** Forgets all containers that are not in the runtime's complete list. */
   #forgetUnlisted(listedContainers: readonly Container[]): void {
-    const present = new Set(listedContainers.map(({ id }) => id));
+    const listedIds = new Set(listedContainers.map(({ id }) => id));
     for (const [id, { remoteId }] of this.#containers)
-      if (!present.has(remoteId)) this.#containers.delete(id);
-    for (const id of this.#statuses.keys()) if (!present.has(id)) this.#statuses.delete(id);
+      if (!listedIds.has(remoteId)) this.#containers.delete(id);
+    for (const id of this.#statuses.keys()) if (!listedIds.has(id)) this.#statuses.delete(id);
   }
 
   async #status(id: string, container: Container): Promise<ContainerStatus | undefined> {
@@ -346,7 +346,7 @@ export class RemoteRuntime implements ContainerRuntime {
 
   async ExecSync(containerId: string, command: readonly string[], timeoutMs: number): Promise<ExecResult> {
     const request = {
-      containerId: this.#remoteId(containerId),
+      containerId: this.#requireRemoteId(containerId),
       cmd: command,
       timeout: Math.ceil(timeoutMs / 1000),
     };
@@ -371,7 +371,7 @@ export class RemoteRuntime implements ContainerRuntime {
   ): Promise<CommandStreams> {
     const streamOptions = { stdin: true, stdout: true, stderr: !tty, tty };
     const { url } = await this.#call(criMethods.exec, {
-      containerId: this.#remoteId(containerId),
+      containerId: this.#requireRemoteId(containerId),
       cmd: command,
       ...streamOptions,
     });
@@ -382,7 +382,7 @@ export class RemoteRuntime implements ContainerRuntime {
     const inputs = this.#containers.get(containerId)?.inputs ?? '';
     const tty = inputs.includes('tty');
     const streamOptions = { stdin: inputs.includes('stdin'), stdout: true, stderr: !tty, tty };
-    const { url } = await this.#call(criMethods.attach, { containerId: this.#remoteId(containerId), ...streamOptions });
+    const { url } = await this.#call(criMethods.attach, { containerId: this.#requireRemoteId(containerId), ...streamOptions });
     return openCommand(url, streamOptions);
   }
 
@@ -459,7 +459,7 @@ export class RemoteRuntime implements ContainerRuntime {
     return cachedPod;
   }
 
-  #remoteId(containerId: string): string {
+  #requireRemoteId(containerId: string): string {
     const id = this.#containers.get(containerId)?.remoteId;
     if (id === undefined) throw new RuntimeError(`container "${containerId}" not found`);
     return id;

@@ -19,7 +19,7 @@ export async function openCommand(
   const stdout = await openStream('stdout');
   // With a TTY, stderr is merged into stdout.
   const stderr = options.tty ? undefined : await openStream('stderr');
-  const resize = options.tty ? await openStream('resize') : undefined;
+  const resizeStream = options.tty ? await openStream('resize') : undefined;
   const exited = readExitCode(errorStream.data).finally(() => connection.close());
   return {
     stdout: stdout.data,
@@ -28,7 +28,7 @@ export async function openCommand(
     write: async (data) => stdin?.write(data),
     endInput: () => void stdin?.end(),
     resize: async ({ columns, rows }) =>
-      resize?.write(new TextEncoder().encode(JSON.stringify({ Width: columns, Height: rows }))),
+      resizeStream?.write(new TextEncoder().encode(JSON.stringify({ Width: columns, Height: rows }))),
     close: () => connection.close(),
   };
 }
@@ -42,7 +42,7 @@ export async function openPort(url: string, port: number): Promise<TcpStreams> {
   await errorStream.end();
   const dataStream = await openStream('data');
   const errorText = readAllText(errorStream.data);
-  const received = async function* (): AsyncGenerator<Uint8Array> {
+  const readData = async function* (): AsyncGenerator<Uint8Array> {
     try {
       yield* dataStream.data;
       const text = await errorText;
@@ -52,7 +52,7 @@ export async function openPort(url: string, port: number): Promise<TcpStreams> {
     }
   };
   return {
-    data: received(),
+    data: readData(),
     write: (bytes) => dataStream.write(bytes),
     end: () => void dataStream.end(),
     close: () => connection.close(),

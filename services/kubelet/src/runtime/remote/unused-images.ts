@@ -26,8 +26,8 @@ export class UnusedImages {
    * images of all containers.
    */
   select(images: readonly RemoteImage[], used: ReadonlySet<string>, nowMs: number): RemoteImage[] {
-    const present = new Set(images.map(({ id }) => id));
-    for (const id of this.#lastUsedAtMs.keys()) if (!present.has(id)) this.#lastUsedAtMs.delete(id);
+    const existingIds = new Set(images.map(({ id }) => id));
+    for (const id of this.#lastUsedAtMs.keys()) if (!existingIds.has(id)) this.#lastUsedAtMs.delete(id);
     for (const { id, repoTags } of images) {
       const isUsed = used.has(id) || repoTags.some((name) => used.has(name));
       if (isUsed || !this.#lastUsedAtMs.has(id)) this.#lastUsedAtMs.set(id, nowMs);

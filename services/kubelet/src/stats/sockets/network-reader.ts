@@ -26,7 +26,7 @@ export class NetworkReader {
   #connections: readonly KernelSocket[] = [];
   #lookupRequests: readonly Uint8Array[] | undefined;
   #udp: SocketLists['udp'];
-  #readings = 0;
+  #readingCount = 0;
   readingsSinceScan = 0;
 
   /** An empty `namespacePath` selects the kubelet's own namespace. */
@@ -36,15 +36,15 @@ export class NetworkReader {
   }
 
   async read({ scan }: { readonly scan: boolean }): Promise<SocketLists> {
-    const isScan = scan || this.#readings === 0 || this.#connections.length > lookupsPerRequestMax;
+    const isScan = scan || this.#readingCount === 0 || this.#connections.length > lookupsPerRequestMax;
     const hasSkippedScans = this.readingsSinceScan > 0;
     this.readingsSinceScan = isScan ? 0 : this.readingsSinceScan + 1;
     const [tcp, udp] = await Promise.all([
-      isScan ? this.#scan() : this.#refresh(),
-      this.#readings % udpReadingInterval === 0 ? this.#readUdp() : this.#udp,
+      isScan ? this.#scan() : this.#readKnownSockets(),
+      this.#readingCount % udpReadingInterval === 0 ? this.#readUdp() : this.#udp,
     ]);
     this.#udp = udp;
-    this.#readings += 1;
+    this.#readingCount += 1;
     return { tcp, udp, hasSkippedScans };
   }
 
@@ -55,7 +55,7 @@ export class NetworkReader {
     return sockets;
   }
 
-  async #refresh(): Promise<KernelSocket[]> {
+  async #readKnownSockets(): Promise<KernelSocket[]> {
     this.#lookupRequests ??= this.#connections.map(tcpLookupRequest);
     const [listeners, connections] = await Promise.all([
       this.#table.list(tcpListenersRequest, this.#namespacePath),

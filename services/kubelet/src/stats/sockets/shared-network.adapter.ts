@@ -2,7 +2,7 @@ import { readdirSync, readlinkSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
 import type { KernelSocket } from '@kubelab/launcher/sockets';
 import { codeOf } from '@kubelab/world/helpers';
-import { processTable } from '../../runtime/process/proc.adapter.js';
+import { readProcessTable } from '../../runtime/process/proc.adapter.js';
 import { processTreeOf } from '../../runtime/process/stats.js';
 import type { SharedNetworkPod } from '../../runtime/socket-sources.js';
 import type { SocketLists } from './flow-tracker.js';
@@ -44,7 +44,7 @@ export class SharedNetwork {
   }
 
   async #search(pods: readonly SharedNetworkPod[]): Promise<void> {
-    const table = (await processTable()) ?? [];
+    const table = (await readProcessTable()) ?? [];
     this.#sandboxByInode = new Map();
     this.#unreadable = new Set();
     for (const { sandbox, leaders } of pods) {

@@ -8,7 +8,7 @@ import { FlowTracker, type SocketLists } from './flow-tracker.js';
 import { NetworkReader } from './network-reader.js';
 import { SharedNetwork } from './shared-network.adapter.js';
 
-const retryMs = 30_000;
+const retryDelayMs = 30_000;
 /** A node with more than `pods` pods is sampled only every `sampleMs`, to limit the CPU cost. */
 const busyNode = { pods: 10, sampleMs: 3_000 };
 /** How many pods are scanned for new connections in each sample. The least recently scanned pods go first. */
@@ -33,7 +33,7 @@ export class SocketSampler {
   /** By the path of the network namespace. */
   #readers = new Map<string, NetworkReader>();
   #trackers = new Map<string, FlowTracker>();
-  #previousMs: number | undefined;
+  #previousSampleAtMs: number | undefined;
   #timer: Timer | undefined;
   #isStopped = false;
   #lastWarning = '';
@@ -57,11 +57,11 @@ export class SocketSampler {
     const { runtime, telemetry, nodeName } = this.#dependencies;
     const sources = (await runtime.ListSocketSources?.()) ?? [];
     const timeMs = Math.round(telemetry.tracer.nowMs());
-    const sampleTime = { timeMs, periodMs: Math.max(0, timeMs - (this.#previousMs ?? timeMs)) };
+    const sampleTime = { timeMs, periodMs: Math.max(0, timeMs - (this.#previousSampleAtMs ?? timeMs)) };
     const socketsByPod = await this.#readPods(sources);
     const previousTrackers = this.#trackers;
     this.#trackers = new Map();
-    this.#previousMs = timeMs;
+    this.#previousSampleAtMs = timeMs;
     const pods = sources.flatMap(({ sandbox }): PodSockets | [] => {
       const { id, uid, namespace, name, ip, additionalIps = [], hostNetwork } = sandbox;
       const socketLists = socketsByPod.get(id);
@@ -93,8 +93,8 @@ export class SocketSampler {
       if (!isRepeated && !this.#isStopped)
         log.warn({ error }, 'pod sockets cannot be read, so traffic between pods is not observed');
       this.#lastWarning = String(error);
-      this.#previousMs = undefined;
-      this.#schedule(isRepeated ? retryMs : socketSampleMs);
+      this.#previousSampleAtMs = undefined;
+      this.#schedule(isRepeated ? retryDelayMs : socketSampleMs);
     }
   }
 

@@ -99,8 +99,8 @@ export const confinement: readonly Behaviour[] = [
     createRejectedPod: (node, name) => createPod(node, name, { containers: [scriptContainer('true', strictProfile)] }),
     run: async (node) => {
       // Makes mkdir fail with errno 30 (EROFS).
-      const rules = { names: ['mkdir', 'mkdirat'], action: 'SCMP_ACT_ERRNO', errnoRet: 30 };
-      const profile = { defaultAction: 'SCMP_ACT_ALLOW', syscalls: [rules] };
+      const denyMkdirRule = { names: ['mkdir', 'mkdirat'], action: 'SCMP_ACT_ERRNO', errnoRet: 30 };
+      const profile = { defaultAction: 'SCMP_ACT_ALLOW', syscalls: [denyMkdirRule] };
       await world.disk.makeDirectory(`${node.directory}/node/seccomp`);
       await world.disk.writeFileAtomic(`${node.directory}/node/seccomp/strict.json`, JSON.stringify(profile));
       const mkdirContainer = scriptContainer('mkdir /tmp/new 2>&1; echo "code $?"', strictProfile);

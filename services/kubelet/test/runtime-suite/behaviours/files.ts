@@ -6,7 +6,7 @@ import { type TestNode, scriptContainer, TestPod, textOf, uniqueName, world } fr
 const neverRestart = { restartPolicy: 'Never' };
 const createPod = TestPod.create;
 
-function put(node: TestNode, kind: 'configmaps' | 'secrets', name: string, values: Record<string, string>): void {
+function putConfig(node: TestNode, kind: 'configmaps' | 'secrets', name: string, values: Record<string, string>): void {
   const object: KubeObject & { data: Record<string, string> } = {
     apiVersion: 'v1',
     kind: kind === 'secrets' ? 'Secret' : 'ConfigMap',
@@ -43,8 +43,8 @@ export const fileBehaviours: readonly Behaviour[] = [
   {
     name: 'env: literals, references, ConfigMaps, Secrets, the downward API, names with dots',
     run: async (node) => {
-      put(node, 'configmaps', 'colours', { sky: 'blue' });
-      put(node, 'secrets', 'keys', { key: 's3cret' });
+      putConfig(node, 'configmaps', 'colours', { sky: 'blue' });
+      putConfig(node, 'secrets', 'keys', { key: 's3cret' });
       const pod = createPod(node, 'env', {
         ...neverRestart,
         hostname: 'box',
@@ -130,8 +130,8 @@ export const fileBehaviours: readonly Behaviour[] = [
   {
     name: 'ConfigMap, Secret, downward API and projected volumes, with their modes',
     run: async (node) => {
-      put(node, 'configmaps', 'files', { 'a.conf': 'alpha' });
-      put(node, 'secrets', 'hidden', { word: 'hush' });
+      putConfig(node, 'configmaps', 'files', { 'a.conf': 'alpha' });
+      putConfig(node, 'secrets', 'hidden', { word: 'hush' });
       const fieldRef = { fieldPath: 'metadata.labels' };
       const pod = createPod(
         node,

@@ -154,12 +154,12 @@ export const imageSettings: readonly Behaviour[] = [
     unsupportedBy,
     run: async (node) => {
       const equalsSignPod = createAppPod(node, 'odd-path', { name: 'main', command: ['/opt/k=v/run', 'echo', 'x'] });
-      const plain = createAppPod(node, 'no-interpreter', { name: 'main', command: ['/opt/no-interpreter'] });
+      const noShebangPod = createAppPod(node, 'no-interpreter', { name: 'main', command: ['/opt/no-interpreter'] });
       const directoryPod = createAppPod(node, 'folder-command', { name: 'main', command: ['/opt'] });
       const missingPathPod = createAppPod(node, 'absent-path', { name: 'main', command: ['/opt/absent'] });
       assert.equal(await equalsSignPod.output(), 'script echo x\n');
-      assert.match(await plain.output(), /exec format error/i);
-      assert.ok([1, 255].includes((await plain.terminated()).exitCode), 'runc has 255 from version 1.2 on');
+      assert.match(await noShebangPod.output(), /exec format error/i);
+      assert.ok([1, 255].includes((await noShebangPod.terminated()).exitCode), 'runc has 255 from version 1.2 on');
       assert.match((await directoryPod.terminated()).message ?? '', /exec: .*(permission denied|is a directory)/);
       assert.match(
         (await missingPathPod.terminated()).message ?? '',
@@ -180,13 +180,13 @@ export const imageSettings: readonly Behaviour[] = [
       const terminal = createAppPod(node, 'streams-tty', scriptContainer('echo $(tty) >/dev/stderr', { tty: true }));
       await pod.untilLogged('up');
       await pod.untilReady();
-      const piped = await pod.talk(['sh', '-c', 'cat /dev/stdin >/dev/stderr']);
-      await piped.write(new TextEncoder().encode('through'));
-      piped.endInput();
-      assert.equal(await textOf(piped.stderr), 'through');
+      const pipedSession = await pod.talk(['sh', '-c', 'cat /dev/stdin >/dev/stderr']);
+      await pipedSession.write(new TextEncoder().encode('through'));
+      pipedSession.endInput();
+      assert.equal(await textOf(pipedSession.stderr), 'through');
       const ttySession = await pod.talk(['sh', '-c', 'tty >/dev/stderr'], true);
       assert.match(await textOf(ttySession.stdout), /^\/dev\/pts\/\d+\r\n$/);
-      for (const streams of [piped, ttySession]) streams.close();
+      for (const streams of [pipedSession, ttySession]) streams.close();
       assert.match(await terminal.output(), /^\/dev\/pts\/0\r?\n$/);
     },
   },

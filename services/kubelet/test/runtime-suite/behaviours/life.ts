@@ -290,7 +290,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
       // Search all reported statuses, because CrashLoopBackOff soon replaces RunContainerError.
       const waitingState = await pod.until('waits', () =>
         pod
-          .reported()
+          .statusHistory()
           .map(({ state }) => state?.waiting)
           .find((state) => state?.reason === 'RunContainerError'),
       );

@@ -60,12 +60,12 @@ export const limitBehaviours: readonly Behaviour[] = [
         ...neverRestart,
         containers: [scriptContainer(checkScript, { resources })],
       });
-      const program = createPod(node, 'node-limit', {
+      const nodeJsPod = createPod(node, 'node-limit', {
         ...neverRestart,
         containers: [{ name: 'main', image: 'node', args: ['-p', 'process.constrainedMemory()'], resources }],
       });
       assert.equal(await pod.output(), `${96 * 2 ** 20}\nprotected\n`);
-      assert.equal(await program.output(), `${96 * 2 ** 20}\n`);
+      assert.equal(await nodeJsPod.output(), `${96 * 2 ** 20}\n`);
     },
   },
   {

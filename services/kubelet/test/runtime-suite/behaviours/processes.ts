@@ -8,7 +8,7 @@ const createPod = TestPod.create;
 const hostProcessReason = 'a container is an ordinary host process';
 
 /** Tests of the state in which a container's processes start, and of how they exit. */
-export const processes: readonly Behaviour[] = [
+export const processBehaviours: readonly Behaviour[] = [
   {
     name: 'a workingDir is created, and no shell interprets its name',
     unsupportedBy: { process: 'it must exist on the host' },

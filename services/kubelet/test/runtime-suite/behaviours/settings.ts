@@ -7,7 +7,7 @@ import { createBoundPvc } from './owners.js';
 const neverRestart = { restartPolicy: 'Never' };
 const createPod = TestPod.create;
 
-const recursivelyReadOnly = (node: TestNode, name: string, recursiveReadOnly: string) =>
+const createReadOnlyPod = (node: TestNode, name: string, recursiveReadOnly: string) =>
   createPod(node, name, {
     ...neverRestart,
     volumes: [{ name: 'dev', hostPath: { path: '/dev' } }],
@@ -102,15 +102,15 @@ export const settings: readonly Behaviour[] = [
     name: 'recursiveReadOnly: mounts below a volume are read-only too (containerd 2 and later)',
     sinceContainerd: '2.0',
     rejectedBy: { process: /recursiveReadOnly/, cri: /recursiveReadOnly/ },
-    createRejectedPod: (node, name) => recursivelyReadOnly(node, name, 'Enabled'),
+    createRejectedPod: (node, name) => createReadOnlyPod(node, name, 'Enabled'),
     run: async (node) => {
-      assert.match(await recursivelyReadOnly(node, 'recursive', 'Enabled').output(), / ro,.*\nend\n/);
+      assert.match(await createReadOnlyPod(node, 'recursive', 'Enabled').output(), / ro,.*\nend\n/);
     },
   },
   {
     name: 'recursiveReadOnly: IfPossible never keeps a pod from running',
     run: async (node) => {
-      assert.match(await recursivelyReadOnly(node, 'if-possible', 'IfPossible').output(), /end\n/);
+      assert.match(await createReadOnlyPod(node, 'if-possible', 'IfPossible').output(), /end\n/);
     },
   },
   {

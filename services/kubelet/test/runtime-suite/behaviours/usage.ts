@@ -15,7 +15,7 @@ const mebibyte = 2 ** 20;
  */
 export async function scrapeCadvisor({ kubelet: { runtime }, directory }: TestNode, podName: string) {
   const cadvisor = new Cadvisor({ world, log, runtime, machine: readMachine(), dataDirectory: directory });
-  const lines = (await cadvisor.page()).split('\n').filter((line) => line.includes(`pod="${podName}"`));
+  const lines = (await cadvisor.scrape()).split('\n').filter((line) => line.includes(`pod="${podName}"`));
   return (name: string) =>
     Number(
       lines

@@ -2,7 +2,7 @@ import type { Task } from '../../system/contract.js';
 import { ProgramError, UnsupportedError } from '../../system/errors.js';
 import { Options } from '../../system/options.js';
 import { linesOf } from '../../system/pipe.js';
-import { readInputs, pathOf, readFile } from '../../system/task.js';
+import { readInputs, resolvePath, readFile } from '../../system/task.js';
 import { type Jump, AwkInterpreter } from './machine.js';
 import { parseAwk } from './parse.js';
 import { requireSupportedName } from './source.js';
@@ -58,7 +58,7 @@ async function processInput(
   const { memory } = interpreter;
   const activeRangeRules = new Set<Rule>();
   for (const name of fileNames.length > 0 ? fileNames : ['-']) {
-    if (name !== '-' && !task.system.files.exists(pathOf(task, name))) {
+    if (name !== '-' && !task.system.files.exists(resolvePath(task, name))) {
       throw new ProgramError(`can't open '${name}': No such file or directory`, 2);
     }
     memory.variable('FILENAME').set(name);

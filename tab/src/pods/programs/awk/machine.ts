@@ -93,7 +93,7 @@ export class AwkInterpreter {
       case 'variable':
       case 'element':
       case 'field':
-        return this.#reference(expression).get();
+        return this.#resolveTarget(expression).get();
       case 'regex':
         return Number(compileRegex(expression.text).test(this.#evaluateText(wholeRecord)));
       case 'group': {
@@ -115,14 +115,14 @@ export class AwkInterpreter {
         return this.#evaluate(this.evaluateCondition(expression.condition) ? expression.ifTrue : expression.ifFalse);
       case 'assignment': {
         const { operator } = expression;
-        const target = this.#reference(expression.target);
+        const target = this.#resolveTarget(expression.target);
         const right = this.#evaluate(expression.value);
         const value = operator === '' ? right : applyOperator(operator, target.get(), right);
         target.set(value);
         return value;
       }
       case 'increment': {
-        const target = this.#reference(expression.target);
+        const target = this.#resolveTarget(expression.target);
         const oldValue = toNumber(target.get());
         target.set(oldValue + expression.step);
         return expression.isPrefix ? oldValue + expression.step : oldValue;
@@ -148,7 +148,7 @@ export class AwkInterpreter {
       if (!isTarget(target)) throw new UnsupportedError(`${name}() on a value that cannot be assigned to`);
       const regex = compileRegex(this.#regexText(first));
       const replacement = this.#evaluateText(second);
-      const reference = this.#reference(target);
+      const reference = this.#resolveTarget(target);
       const { text, count } = substitute(toText(reference.get()), {
         regex,
         replacement,
@@ -180,7 +180,7 @@ export class AwkInterpreter {
     return items.length;
   }
 
-  #reference(target: Target): Reference {
+  #resolveTarget(target: Target): Reference {
     switch (target.kind) {
       case 'variable':
         return this.memory.variable(target.name);

@@ -23,7 +23,7 @@ export class AwkMemory {
 
   variable(name: string): Reference {
     if (name === 'NF') {
-      return { get: () => this.#fields.length, set: (value) => this.#resize(toFieldCount(value)) };
+      return { get: () => this.#fields.length, set: (value) => this.#setFieldCount(toFieldCount(value)) };
     }
     if (this.isArray(name)) throw new ProgramError(`${name} is an array`, 2);
     return {
@@ -45,9 +45,9 @@ export class AwkMemory {
     return {
       get: () => (index > this.#fields.length ? '' : this.#fields[index - 1]),
       set: (value) => {
-        if (index > this.#fields.length) this.#resize(index);
+        if (index > this.#fields.length) this.#setFieldCount(index);
         this.#fields[index - 1] = value;
-        this.#resize(this.#fields.length);
+        this.#setFieldCount(this.#fields.length);
       },
     };
   }
@@ -87,7 +87,7 @@ export class AwkMemory {
   }
 
   /** Sets the number of fields, and rebuilds the record from them. */
-  #resize(length: number): void {
+  #setFieldCount(length: number): void {
     if (length > fieldsMax) throw new ProgramError(`a record may have at most ${fieldsMax} fields`, 2);
     this.#fields = Array.from({ length }, (_, index) =>
       index < this.#fields.length ? this.#fields[index] : '',

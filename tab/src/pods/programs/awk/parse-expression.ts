@@ -27,7 +27,7 @@ export class ExpressionParser {
     this.#source = source;
   }
 
-  printArguments(): readonly Expression[] {
+  parsePrintArguments(): readonly Expression[] {
     const args = this.#parseList({ isPrinting: true });
     const [first] = args;
     return args.length === 1 && first?.kind === 'group' ? first.items : args;
@@ -90,8 +90,8 @@ export class ExpressionParser {
   }
 
   #parseConcatenation(): Expression {
-    const product = () => this.#parseLeftAssociative(/[*/%](?![=*])/y, () => this.#unary());
-    const sum = () => this.#parseLeftAssociative(/\+(?![=+])|-(?![=-])/y, product);
+    const parseProduct = () => this.#parseLeftAssociative(/[*/%](?![=*])/y, () => this.#unary());
+    const sum = () => this.#parseLeftAssociative(/\+(?![=+])|-(?![=-])/y, parseProduct);
     let left = sum();
     while (this.#source.acceptToken(/(?!(in|else)\b)(?=[\w"$(.]|\+\+|--|![^=~])/y)) {
       const right = sum();
@@ -132,7 +132,7 @@ export class ExpressionParser {
     if (source.acceptToken(/(?=\$[ \t]*[A-Za-z_]\w*[ \t]*(\+\+|--))/y)) {
       throw new UnsupportedError('++ and -- directly after $NAME; use parentheses');
     }
-    const target = this.#primary();
+    const target = this.#parsePrimary();
     if (!isTarget(target)) {
       if (prefix !== undefined) throw source.unexpected();
       return target;
@@ -147,7 +147,7 @@ export class ExpressionParser {
       : { kind: 'assignment', operator, target, value: this.parseExpression() };
   }
 
-  #primary(): Expression {
+  #parsePrimary(): Expression {
     const source = this.#source;
     if (source.acceptToken(/\$/y)) return source.parseNested(() => this.#parseField());
     if (source.acceptToken(/\(/y)) return { kind: 'group', items: this.parseListUntil(/\)/y) };
@@ -171,7 +171,7 @@ export class ExpressionParser {
   }
 
   #parseField(): Target {
-    return { kind: 'field', index: this.#source.acceptToken(/(?=\+\+|--)/y) ? this.#update() : this.#primary() };
+    return { kind: 'field', index: this.#source.acceptToken(/(?=\+\+|--)/y) ? this.#update() : this.#parsePrimary() };
   }
 
   #parseCall(name: FunctionName): Expression {

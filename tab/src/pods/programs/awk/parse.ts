@@ -15,7 +15,7 @@ const endOfStatement = /(?=$|[;}\n])/y;
 export function parseAwk(text: string): AwkProgram {
   if (text.length > programLengthMax)
     throw new ProgramError(`a program may have at most ${programLengthMax} characters`, 2);
-  return new Parser(text).program();
+  return new Parser(text).parseProgram();
 }
 
 class Parser {
@@ -29,7 +29,7 @@ class Parser {
     this.#expressionParser = new ExpressionParser(this.#source);
   }
 
-  program(): AwkProgram {
+  parseProgram(): AwkProgram {
     const source = this.#source;
     const begin: Statement[] = [];
     const rules: Rule[] = [];
@@ -37,14 +37,14 @@ class Parser {
     for (source.skipNewlines(); !source.isAtEnd; source.skipNewlines()) {
       const phase = source.token(/(BEGIN|END)\b/y);
       this.#isInRule = phase === undefined;
-      if (phase === undefined) rules.push(this.#rule());
+      if (phase === undefined) rules.push(this.#parseRule());
       else (phase === 'BEGIN' ? begin : end).push(this.#parseBlock());
       source.token(/;/y);
     }
     return { begin, rules, end };
   }
 
-  #rule(): Rule {
+  #parseRule(): Rule {
     const source = this.#source;
     const pattern = source.acceptToken(/(?=\{)/y) ? undefined : this.#expressionParser.parseExpression();
     const endPattern = source.acceptToken(/,\s*/y) ? this.#expressionParser.parseExpression() : undefined;
@@ -85,7 +85,7 @@ class Parser {
     switch (keyword) {
       case 'print':
       case 'printf': {
-        const args = source.acceptToken(/(?=$|[;}\n>|])/y) ? [] : this.#expressionParser.printArguments();
+        const args = source.acceptToken(/(?=$|[;}\n>|])/y) ? [] : this.#expressionParser.parsePrintArguments();
         if (source.acceptToken(/>/y)) throw new UnsupportedError('output redirection');
         if (args.length > 0) return { kind: keyword, args };
         if (keyword === 'printf') throw source.unexpected();

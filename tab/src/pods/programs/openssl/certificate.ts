@@ -41,7 +41,7 @@ interface CertificateFields {
 
 export function encodeKeyPem({ fields }: RsaKey): string {
   const privateKey = encodeDer('octets', sequence(...fields.map(derInteger)));
-  return pem('PRIVATE KEY', sequence(derInteger(0n), encodeAlgorithm(oids.rsa), privateKey));
+  return encodePem('PRIVATE KEY', sequence(derInteger(0n), encodeAlgorithm(oids.rsa), privateKey));
 }
 
 export function createCertificatePem(key: RsaKey, { subject, hosts, validity }: CertificateFields): string {
@@ -60,7 +60,7 @@ export function createCertificatePem(key: RsaKey, { subject, hosts, validity }: 
   );
   const digest = createHash('sha256').update(Buffer.from(content, 'hex')).digest('hex');
   const signature = sign(key, sequence(encodeAlgorithm(oids.sha256), encodeDer('octets', digest)));
-  return pem('CERTIFICATE', sequence(content, encodeAlgorithm(oids.rsaWithSha256), derBitString(signature)));
+  return encodePem('CERTIFICATE', sequence(content, encodeAlgorithm(oids.rsaWithSha256), derBitString(signature)));
 }
 
 function encodeAttribute(text: string): string {
@@ -86,7 +86,7 @@ function hexBytesOf(value: number | bigint): string {
   return digits.length % 2 === 0 ? digits : `0${digits}`;
 }
 
-function pem(type: string, value: string): string {
+function encodePem(type: string, value: string): string {
   const lines = Buffer.from(value, 'hex')
     .toString('base64')
     .replace(/.{1,64}/g, '$&\n');

@@ -4,7 +4,7 @@
 import type { Program } from '../../system/contract.js';
 import { ProgramError } from '../../system/errors.js';
 import { Options, parseNumber } from '../../system/options.js';
-import { pathOf, printLines } from '../../system/task.js';
+import { resolvePath, printLines } from '../../system/task.js';
 import { createCertificatePem, encodeKeyPem } from './certificate.js';
 import { generateKey } from './rsa.js';
 
@@ -41,9 +41,9 @@ const selfSign: Program = (task, args) => {
   const key = generateKey(world.random, Number(keyBits));
   const certificate = createCertificatePem(key, { subject, hosts, validity: [new Date(nowMs), notAfter] });
   const [keyFile = 'privkey.pem', certificateFile] = [options.text('keyout'), options.text('out')];
-  files.write(pathOf(task, keyFile), encodeKeyPem(key));
+  files.write(resolvePath(task, keyFile), encodeKeyPem(key));
   if (certificateFile === undefined) task.stdout(certificate);
-  else files.write(pathOf(task, certificateFile), certificateFile === keyFile ? encodeKeyPem(key) + certificate : certificate);
+  else files.write(resolvePath(task, certificateFile), certificateFile === keyFile ? encodeKeyPem(key) + certificate : certificate);
   task.stderr('This key is predictable. Use it only in this simulated cluster.\n');
   return 0;
 };

@@ -24,8 +24,8 @@ export function generateKey(random: Random, bits: number): RsaKey {
 /** Signs with the padding of PKCS #1 v1.5. Both the DigestInfo and the signature are hexadecimal. */
 export function sign({ modulus, privateExponent }: RsaKey, digestInfo: string): string {
   const hexLength = modulus.toString(16).length;
-  const padded = BigInt(`0x0001${`00${digestInfo}`.padStart(hexLength - 4, 'f')}`);
-  return modPow(padded, privateExponent, modulus).toString(16).padStart(hexLength, '0');
+  const paddedDigest = BigInt(`0x0001${`00${digestInfo}`.padStart(hexLength - 4, 'f')}`);
+  return modPow(paddedDigest, privateExponent, modulus).toString(16).padStart(hexLength, '0');
 }
 
 /**

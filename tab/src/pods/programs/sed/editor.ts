@@ -70,13 +70,13 @@ export class Editor {
   async #runCommands(commands: readonly Command[]): Promise<Outcome> {
     for (const command of commands) {
       if ((await this.#selects(command)) === command.isNegated) continue;
-      const outcome = await this.#perform(command);
+      const outcome = await this.#runCommand(command);
       if (outcome !== 'proceed') return outcome;
     }
     return 'proceed';
   }
 
-  async #perform(command: Command): Promise<Outcome> {
+  async #runCommand(command: Command): Promise<Outcome> {
     const { action } = command;
     switch (action.kind) {
       case 'block':
@@ -121,7 +121,7 @@ export class Editor {
     return 'proceed';
   }
 
-  #substitute({ pattern, replacement, occurrence, isGlobal, prints }: Substitution): void {
+  #substitute({ pattern, replacement, occurrence, isGlobal, printsResult }: Substitution): void {
     if (pattern === undefined && replacement.some((part) => typeof part === 'number' && part > 0)) {
       throw new UnsupportedError('a reference to a group of an empty regular expression');
     }
@@ -140,7 +140,7 @@ export class Editor {
       },
     );
     this.#patternSpace = { ...this.#patternSpace, text };
-    if (hasReplaced && prints) this.#print(this.#patternSpace);
+    if (hasReplaced && printsResult) this.#print(this.#patternSpace);
   }
 
   #resolvePattern(pattern: Pattern | undefined): Pattern {

@@ -65,7 +65,7 @@ class Parser {
     const digits = scanner.take(/\d+/y);
     if (digits !== undefined) return { kind: 'line', number: Number(digits) };
     if (!scanner.accept(/\//y)) return undefined;
-    const text = this.#regexUntil('/');
+    const text = this.#readRegexUntil('/');
     if (scanner.sees(/[ \tI]*M/y)) throw new UnsupportedError('the address flag M');
     return { kind: 'match', pattern: this.#compile(text, scanner.accept(/([ \t]*I)+/y)) };
   }
@@ -125,8 +125,8 @@ class Parser {
     if (/[\w\\\n[\]&]|[^ -~]/.test(delimiter) && delimiter !== '_') {
       throw new UnsupportedError(`the delimiter ${JSON.stringify(delimiter)} in s`);
     }
-    const text = this.#regexUntil(delimiter);
-    const replacement = this.#replacementUntil(delimiter);
+    const text = this.#readRegexUntil(delimiter);
+    const replacement = this.#readReplacementUntil(delimiter);
     const flags: string[] = scanner.take(/[gpiI\d \t]*/y)?.match(/\d+|\S/g) ?? [];
     const unsupportedFlag = scanner.peek(/[wemM]/y);
     if (unsupportedFlag !== undefined) throw new UnsupportedError(`the flag ${unsupportedFlag} of s`);
@@ -143,11 +143,11 @@ class Parser {
       replacement,
       occurrence: occurrences[0] ?? 1,
       isGlobal: flags.includes('g'),
-      prints: flags.includes('p'),
+      printsResult: flags.includes('p'),
     };
   }
 
-  #regexUntil(delimiter: string): string {
+  #readRegexUntil(delimiter: string): string {
     const scanner = this.#scanner;
     let text = '';
     for (;;) {
@@ -163,7 +163,7 @@ class Parser {
     }
   }
 
-  #replacementUntil(delimiter: string): (string | number)[] {
+  #readReplacementUntil(delimiter: string): (string | number)[] {
     const parts: (string | number)[] = [];
     for (;;) {
       const token = this.#scanner.take(/\\.|[^\n]/suy);

@@ -1,7 +1,7 @@
 import type { Task } from '../../system/contract.js';
 import { checkLength, ProgramError, UnsupportedError } from '../../system/errors.js';
 import { Options } from '../../system/options.js';
-import { readInputs, pathOf } from '../../system/task.js';
+import { readInputs, resolvePath } from '../../system/task.js';
 import { Editor, type Line } from './editor.js';
 import { parseSed } from './parse.js';
 
@@ -24,7 +24,7 @@ export async function sed(task: Task, args: readonly string[]): Promise<number> 
   const commands = parseSed(scripts.join('\n'), { isExtended: options.has('E') });
   const { files } = task.system;
   const missingFiles = options.positionals.filter(
-    (name) => name !== '-' && files.read(pathOf(task, name)) === undefined,
+    (name) => name !== '-' && files.read(resolvePath(task, name)) === undefined,
   );
   for (const name of missingFiles) task.stderr(`sed: can't read ${name}: No such file or directory\n`);
   const fileNames = options.positionals.length === 0 ? ['-'] : options.positionals.filter((name) => !missingFiles.includes(name));
@@ -32,7 +32,7 @@ export async function sed(task: Task, args: readonly string[]): Promise<number> 
     new Editor({ commands, lines: readLines(task, inputs), write, isQuiet: options.has('n') }).run();
   if (options.has('i')) {
     for (const name of fileNames) {
-      const path = pathOf(task, name);
+      const path = resolvePath(task, name);
       let text = '';
       const hasQuit = await runScript([name], (piece) => {
         text = checkLength(text + piece);

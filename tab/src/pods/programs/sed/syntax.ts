@@ -27,7 +27,7 @@ export interface Substitution {
   readonly occurrence: number;
   readonly isGlobal: boolean;
   /** The `p` flag. */
-  readonly prints: boolean;
+  readonly printsResult: boolean;
 }
 
 export type Action =

@@ -1,7 +1,7 @@
 import type { Task } from '../../system/contract.js';
 import { ProgramError, UnsupportedError } from '../../system/errors.js';
 import { Options } from '../../system/options.js';
-import { pathOf, printLines, findProgram, readFile, runProgram } from '../../system/task.js';
+import { resolvePath, printLines, findProgram, readFile, runProgram } from '../../system/task.js';
 import { setDefinition, Jump, type ShellState } from '../state.js';
 import type { Builtin } from './contract.js';
 import { jobBuiltins } from './job-control.js';
@@ -102,11 +102,11 @@ const cd: Builtin = (task, args) => {
   if (extraArgs.length > 0) throw new ProgramError('cd: too many arguments');
   const target = folder === '-' ? task.env.get('OLDPWD') : folder;
   if (target === undefined) throw new ProgramError('cd: OLDPWD not set');
-  const path = pathOf(task, target);
+  const path = resolvePath(task, target);
   if (task.system.files.list(path) === undefined) {
     throw new ProgramError(`can't cd to ${folder}: No such file or directory`, 2);
   }
-  task.env.set('OLDPWD', pathOf(task, '.')).set('PWD', path);
+  task.env.set('OLDPWD', resolvePath(task, '.')).set('PWD', path);
   return printLines(task, folder === '-' ? [path] : []);
 };
 

@@ -26,12 +26,12 @@ export function detectBlockedDrain(row: Row, workload: WorkloadRecord): Finding[
   return budgets
     .filter((budget) => budget.disruptionsAllowed === 0 && allowedDisruptions(budget, workload) <= 0)
     .map((budget) => {
-      const replica = workload.replicas === 1 ? addReplica(row, workload) : undefined;
+      const replicaRemedy = workload.replicas === 1 ? addReplica(row, workload) : undefined;
       return {
         ...baseFinding,
         evidence: `${stayed} PodDisruptionBudget ${budget.name} has ${budgetText(budget)}, and replicas is ${workload.replicas}.`,
-        advice: `Set maxUnavailable: 1 in the budget. ${replica?.advice ?? ''}`.trim(),
-        changes: [specChange(budget, { minAvailable: null, maxUnavailable: 1 }), ...(replica?.changes ?? [])],
+        advice: `Set maxUnavailable: 1 in the budget. ${replicaRemedy?.advice ?? ''}`.trim(),
+        changes: [specChange(budget, { minAvailable: null, maxUnavailable: 1 }), ...(replicaRemedy?.changes ?? [])],
       };
     });
 }

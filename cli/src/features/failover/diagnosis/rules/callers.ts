@@ -33,38 +33,38 @@ export function detectHungClient(row: Row): Finding[] {
     }));
 }
 
-export function persistentErrors(row: Row, workload: WorkloadRecord): Finding[] {
+export function detectPersistentErrors(row: Row, workload: WorkloadRecord): Finding[] {
   const pods = podsOf(row, workload);
   const isRoutable = (timeMs: number): boolean =>
     pods.some((pod) => isAvailable(row, pod, timeMs)) &&
     !pods.some((pod) => isUnresponsive(row, pod, timeMs) && stateAt(pod.changes, timeMs)?.isReady);
-  return periodsWhere(row, pods, isRoutable).flatMap((routable): Finding[] => {
-    const explainedSymptoms = symptomsIn(row, routable);
-    const period = {
-      fromMs: Math.max(routable.fromMs, explainedSymptoms[0]?.fromMs ?? 0),
+  return periodsWhere(row, pods, isRoutable).flatMap((routablePeriod): Finding[] => {
+    const explainedSymptoms = symptomsIn(row, routablePeriod);
+    const errorPeriod = {
+      fromMs: Math.max(routablePeriod.fromMs, explainedSymptoms[0]?.fromMs ?? 0),
       toMs: explainedSymptoms.at(-1)?.toMs ?? 0,
     };
-    const fault = faultAt(row, period.fromMs);
+    const fault = faultAt(row, errorPeriod.fromMs);
     const isAffected = pods.some((pod) => (fault?.pods ? isTargeted(fault, pod) : pod.changes.length > 1));
     if (
       !isAffected ||
-      period.toMs - period.fromMs < persistentMsMin ||
-      (successRate(row, period) ?? 0) > 0.85
+      errorPeriod.toMs - errorPeriod.fromMs < persistentMsMin ||
+      (successRate(row, errorPeriod) ?? 0) > 0.85
     )
       return [];
-    const evidence = `Operations still failed ${humanDuration(period.toMs - (fault?.fromMs ?? row.startMs))} after the fault began, although ${workload.name} had a ready pod.`;
+    const evidence = `Operations still failed ${humanDuration(errorPeriod.toMs - (fault?.fromMs ?? row.startMs))} after the fault began, although ${workload.name} had a ready pod.`;
     const baseFinding = { certainty: 'likely', workload, explainedSymptoms } as const;
     const callerKeys = servicesOf(row, workload).flatMap(({ callers }) => callers);
     const callers = row.pods.filter((pod) => callerKeys.includes(pod.key) && !pods.includes(pod));
-    const logExcerpt = [...callers, ...pods].map((pod) => quoteLoggedError(pod, period)).find(Boolean) ?? '';
+    const logExcerpt = [...callers, ...pods].map((pod) => quoteLoggedError(pod, errorPeriod)).find(Boolean) ?? '';
     const availableCount = pods.filter((pod) =>
-      isAvailable(row, pod, (period.fromMs + period.toMs) / 2),
+      isAvailable(row, pod, (errorPeriod.fromMs + errorPeriod.toMs) / 2),
     ).length;
     if (availableCount < workload.replicas && statefulReason(row, workload) !== undefined) {
-      const quorum =
+      const quorumNote =
         availableCount * 2 <= workload.replicas ? ' The remaining replicas were no majority.' : '';
       const advice = 'Check that another replica is promoted automatically, and that callers switch to it.';
-      return [{ ...baseFinding, id: 'no-failover', evidence: `${evidence}${quorum}${logExcerpt}`, advice }];
+      return [{ ...baseFinding, id: 'no-failover', evidence: `${evidence}${quorumNote}${logExcerpt}`, advice }];
     }
     const advice = `After an error or a timeout, the callers of ${workload.name} must close the connection, resolve the name again and reconnect.`;
     return [{ ...baseFinding, id: 'no-reconnect', evidence: `${evidence}${logExcerpt}`, advice }];

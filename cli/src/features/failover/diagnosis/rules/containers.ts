@@ -20,7 +20,7 @@ import {
   propagationMs,
 } from '../timeline.js';
 
-const probeKill = /^Killing: Container (\S+) failed (liveness|startup) probe/;
+const probeKillPattern = /^Killing: Container (\S+) failed (liveness|startup) probe/;
 /** Exit codes after SIGKILL and after a node's restart, which the faults themselves cause. */
 const faultExitCodes = [137, 255];
 /** Exit codes after a handled SIGTERM, SIGKILL, and an unhandled SIGTERM. */
@@ -47,7 +47,7 @@ function startOf({ changes }: PodRecord, name: string, timeMs: number): number {
 
 export function detectExitingContainer(row: Row, workload: WorkloadRecord): Finding[] {
   return podsOf(row, workload).flatMap((pod): Finding[] => {
-    if (probeKillOf(row, workload, pod) !== undefined) return [];
+    if (findProbeKill(row, workload, pod) !== undefined) return [];
     const initialContainers = stateAt(pod.changes, row.startMs)?.containers ?? [];
     const exits = pod.changes
       .filter(({ timeMs, isTerminating }) => timeMs > row.startMs && !isTerminating)
@@ -69,8 +69,8 @@ export function detectExitingContainer(row: Row, workload: WorkloadRecord): Find
     const advice = isTargeted(fault, pod)
       ? 'Make the program start after an unclean shutdown, for example by discarding stale lock files.'
       : 'Fix the error in its log. If a dependency is unavailable, retry instead of exiting.';
-    const readyMs = pod.changes.find(({ timeMs, isReady }) => isReady && timeMs >= lastExitEvent.timeMs)?.timeMs;
-    const period = { fromMs: firstExit.timeMs - propagationMs, toMs: (readyMs ?? lastExitEvent.timeMs) + propagationMs };
+    const readyAtMs = pod.changes.find(({ timeMs, isReady }) => isReady && timeMs >= lastExitEvent.timeMs)?.timeMs;
+    const period = { fromMs: firstExit.timeMs - propagationMs, toMs: (readyAtMs ?? lastExitEvent.timeMs) + propagationMs };
     // While another workload is down, that outage is the better explanation of the client's errors.
     const isOnlyOutage = row.workloads.every(
       (other) => other === workload || findOutages(row, other).length === 0,
@@ -101,8 +101,8 @@ interface ProbeKill {
  * Finds a restart caused by a failed probe. Events can be rate-limited or lost in an API outage, so a probe
  * kill is also inferred from a restart after a signal.
  */
-function probeKillOf(row: Row, { spec }: WorkloadRecord, pod: PodRecord): ProbeKill | undefined {
-  const event = eventsOf(row, pod, probeKill).find(({ timeMs }) => timeMs > row.startMs);
+function findProbeKill(row: Row, { spec }: WorkloadRecord, pod: PodRecord): ProbeKill | undefined {
+  const event = eventsOf(row, pod, probeKillPattern).find(({ timeMs }) => timeMs > row.startMs);
   const killedContainer = spec.containers.find(({ name }) => event?.message.startsWith(`Container ${name} `));
   if (event !== undefined && killedContainer !== undefined) return { pod, container: killedContainer, event };
   if (row.result.faults.some((fault) => isTargeted(fault, pod))) return undefined;
@@ -124,7 +124,7 @@ function probeKillOf(row: Row, { spec }: WorkloadRecord, pod: PodRecord): ProbeK
 
 export function detectProbeKill(row: Row, workload: WorkloadRecord): Finding[] {
   return podsOf(row, workload).flatMap((pod): Finding[] => {
-    const kill = probeKillOf(row, workload, pod);
+    const kill = findProbeKill(row, workload, pod);
     if (kill === undefined) return [];
     const { container, event } = kill;
     // The Event may arrive after the restart that it announces.
@@ -188,12 +188,12 @@ function reportBystanderKill(
   const bystanders = podsOf(row, workload).filter(
     (item) => !isTargeted(fault, item) && canServe(row, item, fault.fromMs),
   );
-  const killedPods = bystanders.filter((item) => probeKillOf(row, workload, item));
-  const isConfirmed = !killedPods.some((item) => probeKillOf(row, workload, item)?.isInferred);
+  const killedPods = bystanders.filter((item) => findProbeKill(row, workload, item));
+  const isConfirmed = !killedPods.some((item) => findProbeKill(row, workload, item)?.isInferred);
   if (!hasErrorStatus && row.overload !== undefined && killedPods.length < bystanders.length) return [];
   const firstKillAtMs = Math.min(
     event.timeMs,
-    ...killedPods.flatMap((item) => eventsOf(row, item, probeKill)[0]?.timeMs ?? []),
+    ...killedPods.flatMap((item) => eventsOf(row, item, probeKillPattern)[0]?.timeMs ?? []),
   );
   const wasServing = (successRate(row, { fromMs: firstKillAtMs - 3_000, toMs: firstKillAtMs - 500 }) ?? 0) >= 0.9;
   const probe = replaceHandler(livenessProbe, { tcpSocket: { port } });
@@ -230,7 +230,7 @@ export function stuckContainer(row: Row, workload: WorkloadRecord): Finding[] {
       return [];
     const isPortClosed = usesPort && pod.sockets.at(-1)?.listening.includes(port ?? 0) === false;
     if (!isPortClosed && lastChange?.isReady) return [];
-    const probe = container.readinessProbe ? undefined : addReadinessProbe(row, workload);
+    const probeRemedy = container.readinessProbe ? undefined : addReadinessProbe(row, workload);
     return [
       {
         id: 'stuck-after-restart',
@@ -238,8 +238,8 @@ export function stuckContainer(row: Row, workload: WorkloadRecord): Finding[] {
         workload,
         explainedSymptoms: lastChange?.isReady || workload.replicas === 1 ? symptomsSince(row, period.fromMs) : undefined,
         evidence: `${humanDuration(period.toMs - period.fromMs)} after its start, ${nameOf(pod)} ${isPortClosed ? `did not listen on port ${port}` : 'was not ready'}.${quoteLoggedError(pod, period)}`,
-        advice: `Check in its log what the program waits for. ${probe?.advice ?? ''}`.trim(),
-        changes: probe?.changes,
+        advice: `Check in its log what the program waits for. ${probeRemedy?.advice ?? ''}`.trim(),
+        changes: probeRemedy?.changes,
       },
     ];
   });

@@ -43,7 +43,7 @@ interface Outage extends Period {
   readonly summary: string;
 }
 
-type Reason = Pick<Finding, 'id' | 'evidence' | 'advice' | 'changes'>;
+type OutageReason = Pick<Finding, 'id' | 'evidence' | 'advice' | 'changes'>;
 
 function describeOutages(row: Row, workload: WorkloadRecord): Outage[] {
   return findOutages(row, workload).flatMap((period) => {
@@ -104,7 +104,7 @@ export function totalOutage(row: Row, workload: WorkloadRecord): Finding[] {
 }
 
 /** Explains the other outages: some operations do not need the workload, or the outage was very short. */
-export function partialOutage(row: Row, workload: WorkloadRecord): Finding[] {
+export function detectPartialOutage(row: Row, workload: WorkloadRecord): Finding[] {
   return describeOutages(row, workload)
     .filter((outage) => (successRate(row, outage) ?? 0) < 0.95)
     .flatMap((outage) => explainOutage(row, outage, 'likely'));
@@ -130,10 +130,10 @@ function explainOutage(row: Row, outage: Outage, certainty: Finding['certainty']
   const { workload } = outage;
   if (servicesOf(row, workload).length === 0 && outage.fault.node && !isInUse(row, workload)) return [];
   const explainedSymptoms = symptomsOf(row, outage);
-  return reasonsOf(row, outage).map((reason) => ({ ...reason, certainty, workload, explainedSymptoms }));
+  return findOutageReasons(row, outage).map((reason) => ({ ...reason, certainty, workload, explainedSymptoms }));
 }
 
-function reasonsOf(row: Row, outage: Outage): Reason[] {
+function findOutageReasons(row: Row, outage: Outage): OutageReason[] {
   const { workload, fault, pods, summary } = outage;
   const [pod] = pods;
   // Custom scenario steps do not record their target pods, so a terminating pod or a NotReady node also
@@ -157,7 +157,7 @@ function reasonsOf(row: Row, outage: Outage): Reason[] {
   ];
 }
 
-function placementReasons({ nodes }: Row, { workload, pods, summary }: Outage): Reason[] {
+function placementReasons({ nodes }: Row, { workload, pods, summary }: Outage): OutageReason[] {
   const zoneOf = (pod: PodRecord): string | undefined => nodes.find(({ node }) => node === pod.node)?.zone;
   const [node, ...otherNodes] = new Set(pods.map((pod) => pod.node));
   const [zone, ...otherZones] = new Set(pods.map(zoneOf));
@@ -173,7 +173,7 @@ function placementReasons({ nodes }: Row, { workload, pods, summary }: Outage): 
   ];
 }
 
-function rolloutReasons(row: Row, { workload, summary }: Outage): Reason[] {
+function rolloutReasons(row: Row, { workload, summary }: Outage): OutageReason[] {
   const { type, rollingUpdate: { maxUnavailable = 0 } = {} } = workload.strategy ?? {};
   if (type !== 'Recreate' && resolveIntOrPercent(maxUnavailable, workload) < workload.replicas) return [];
   const sign = statefulReason(row, workload);
@@ -190,7 +190,7 @@ function rolloutReasons(row: Row, { workload, summary }: Outage): Reason[] {
   ];
 }
 
-function budgetReason(row: Row, { workload, summary }: Outage): Reason {
+function budgetReason(row: Row, { workload, summary }: Outage): OutageReason {
   const [budget] = budgetsOf(row, workload);
   const evictionText = `${summary} The drain evicted all replicas before a replacement was ready.`;
   if (budget !== undefined)

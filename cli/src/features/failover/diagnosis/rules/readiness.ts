@@ -74,7 +74,7 @@ export function detectFrozenEndpoint(row: Row, workload: WorkloadRecord): Findin
       stateAt(pod.changes, timeMs)?.isReady === true &&
       services.some((service) => isEndpoint(row, service, pod, timeMs));
     return periodsWhere(row, [pod], getsRequests).flatMap((period): Finding[] => {
-      const defect = probeDefect(row, workload, pod, period.toMs - period.fromMs);
+      const defect = findProbeDefect(row, workload, pod, period.toMs - period.fromMs);
       if (defect === undefined) return [];
       // The cause is certain only if some requests succeeded. Otherwise the other replicas also failed, and a
       // better probe would not be enough.
@@ -93,7 +93,7 @@ export function detectFrozenEndpoint(row: Row, workload: WorkloadRecord): Findin
   });
 }
 
-function probeDefect(
+function findProbeDefect(
   row: Row,
   workload: WorkloadRecord,
   pod: PodRecord,
@@ -129,32 +129,32 @@ function probeDefect(
   };
 }
 
-export function prematureEndpoint(row: Row, workload: WorkloadRecord): Finding[] {
+export function detectPrematureEndpoint(row: Row, workload: WorkloadRecord): Finding[] {
   if (servicesOf(row, workload).length === 0) return [];
   const { container, port } = serverOf(row, workload);
   const probe = container.readinessProbe;
   return podsOf(row, workload).flatMap((pod) =>
-    firstReadyTimes(row, pod).flatMap((readyMs): Finding[] => {
-      const errorBurst = findErrorBurst(row, readyMs);
+    firstReadyTimes(row, pod).flatMap((readyAtMs): Finding[] => {
+      const errorBurst = findErrorBurst(row, readyAtMs);
       const firstOpenSample = pod.sockets.find(
-        ({ timeMs, listening }) => timeMs > readyMs && listening.includes(port ?? 0),
+        ({ timeMs, listening }) => timeMs > readyAtMs && listening.includes(port ?? 0),
       );
       const wasPortClosed = firstOpenSample && stateAt(pod.sockets, firstOpenSample.timeMs - 1)?.listening.includes(port ?? 0) === false;
       // Samples are taken at intervals, so the port was still closed one interval before it was seen open.
-      const closedMs = wasPortClosed ? firstOpenSample.timeMs - socketSampleMs - readyMs : 0;
-      const period = { fromMs: readyMs, toMs: errorBurst.at(-1)?.toMs ?? readyMs };
+      const closedMs = wasPortClosed ? firstOpenSample.timeMs - socketSampleMs - readyAtMs : 0;
+      const period = { fromMs: readyAtMs, toMs: errorBurst.at(-1)?.toMs ?? readyAtMs };
       // Errors that never stop, or that began before the pod became ready, have another cause.
       if (!row.attempts.some(({ result, fromMs }) => result === 'ok' && fromMs > period.toMs + propagationMs))
         return [];
       const logExcerpt = quoteLoggedError(pod, period);
-      if (probe && !logExcerpt && (successRate(row, { fromMs: readyMs - 1_000, toMs: readyMs - 300 }) ?? 0) < 1)
+      if (probe && !logExcerpt && (successRate(row, { fromMs: readyAtMs - 1_000, toMs: readyAtMs - 300 }) ?? 0) < 1)
         return [];
       // Requires a longer delay if the pod has a probe, because a passing probe suggests that the port was
       // already open.
       const isPortLate = closedMs > (probe ? socketSampleMs : 500);
       const observation = isPortLate
         ? `${nameOf(pod)} became ready at least ${humanDuration(closedMs)} before it listened on port ${port}.`
-        : `The errors came in the ${humanDuration(period.toMs - readyMs)} after ${nameOf(pod)} became ready.${logExcerpt}`;
+        : `The errors came in the ${humanDuration(period.toMs - readyAtMs)} after ${nameOf(pod)} became ready.${logExcerpt}`;
       const certainty = isPortLate && isInUse(row, workload) ? 'observed' : 'likely';
       const baseFinding = { certainty, workload, explainedSymptoms: errorBurst } as const;
       if (probe === undefined) {

@@ -54,10 +54,10 @@ export function detectAbruptShutdown(row: Row, workload: WorkloadRecord): Findin
     const { pod, deletedAtMs, exitedAtMs, delayMs, wasKilled, hasHookFailed } = shutdown;
     // Selects errors that began before the endpoint removal had propagated. Later requests reach the pod only
     // over existing connections.
-    const routed = row.symptoms.filter(
+    const routedErrors = row.symptoms.filter(
       ({ fromMs, toMs }) => fromMs <= deletedAtMs + propagationMs && toMs >= deletedAtMs + delayMs - marginMs,
     );
-    const errorsAtExit = routed.filter(({ toMs }) => toMs >= exitedAtMs - statusDelayMs);
+    const errorsAtExit = routedErrors.filter(({ toMs }) => toMs >= exitedAtMs - statusDelayMs);
     const isRejected = ({ fromMs, result }: Attempt): boolean => fromMs >= deletedAtMs || result === 'refused';
     const shutdownDuration = humanDuration(exitedAtMs - deletedAtMs);
     const certainty = isInUse(row, workload) ? 'observed' : 'likely';
@@ -69,16 +69,16 @@ export function detectAbruptShutdown(row: Row, workload: WorkloadRecord): Findin
     const isQuickExit = exitedAtMs - deletedAtMs <= propagationMs;
     if (
       delayMs < propagationMs &&
-      routed.some(isRejected) &&
-      (isQuickExit || errorsAtExit.length < routed.length)
+      routedErrors.some(isRejected) &&
+      (isQuickExit || errorsAtExit.length < routedErrors.length)
     ) {
-      const isRefused = container.readinessProbe && routed.some(({ result }) => result === 'refused');
+      const isRefused = container.readinessProbe && routedErrors.some(({ result }) => result === 'refused');
       const hookText = hasHookFailed ? 'Its preStop hook failed.' : 'Its preStop hook did not keep it serving.';
       return {
         ...baseFinding,
         id: 'no-shutdown-delay',
         certainty: exitedAtMs - deletedAtMs <= statusDelayMs || isRefused ? certainty : 'likely',
-        explainedSymptoms: routed,
+        explainedSymptoms: routedErrors,
         evidence: `Requests failed right after ${nameOf(pod)} was deleted, while its endpoint was still being removed. It exited after ${shutdownDuration}. ${container.lifecycle?.preStop ? hookText : 'It has no preStop hook.'}`,
       };
     }

@@ -49,14 +49,14 @@ export function slidesOf({ steps, lessons, result }: LabRun): LabSlide[] {
   const stepsBetween = (firstStep: number, endStep = Number.POSITIVE_INFINITY) =>
     [...steps.keys()].filter((step) => step >= firstStep && step < endStep);
   const slides: LabSlide[] = [{ kind: 'goal', steps: stepsBetween(0, lessons[0]?.step) }];
-  for (const [index, reached] of lessons.entries()) {
-    slides.push({ kind: 'question', ...reached });
+  for (const [index, reachedLesson] of lessons.entries()) {
+    slides.push({ kind: 'question', ...reachedLesson });
     // Stop at an unanswered question. A reload loses predictions, so a question also counts as answered if
     // its step has started.
-    if (reached.prediction === undefined && !steps.has(reached.step)) break;
+    if (reachedLesson.prediction === undefined && !steps.has(reachedLesson.step)) break;
     const endStep = lessons[index + 1]?.step;
     const isComplete = endStep !== undefined || result !== undefined;
-    slides.push({ kind: 'outcome', steps: stepsBetween(reached.step, endStep), isComplete, ...reached });
+    slides.push({ kind: 'outcome', steps: stepsBetween(reachedLesson.step, endStep), isComplete, ...reachedLesson });
   }
   return slides;
 }

@@ -36,7 +36,7 @@ export function nodeFaultButtons(target: string): FaultButton[] {
   ];
 }
 
-function podButtons(target: string): FaultButton[] {
+function podFaultButtons(target: string): FaultButton[] {
   return [
     { title: 'Kill', hint: 'the containers crash and restart in place', fault: { kind: 'kill', target } },
     {
@@ -104,7 +104,7 @@ export function ObjectFaults({ namespace, name }: { readonly namespace: string; 
     <section class="object-faults" aria-label="Faults">
       <FaultButtons
         name={name}
-        buttons={isNode ? nodeFaultButtons(name) : podButtons(`pod/${namespace}/${name}`)}
+        buttons={isNode ? nodeFaultButtons(name) : podFaultButtons(`pod/${namespace}/${name}`)}
         affectsTarget={targetsObject}
       />
     </section>

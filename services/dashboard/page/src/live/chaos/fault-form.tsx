@@ -17,12 +17,12 @@ import { chaosError, injectFault } from './chaos.js';
  * `#/chaos?kind=disk&target=etcd-raft-0` fills it in.
  */
 export function FaultForm() {
-  const requested = Object.fromEntries(route.peek().query);
+  const queryValues = Object.fromEntries(route.peek().query);
   const kind = useSignal(
-    (faultChoices.find((option) => option.kind === requested.kind) ?? faultChoices[0])?.kind ?? 'kill',
+    (faultChoices.find((option) => option.kind === queryValues.kind) ?? faultChoices[0])?.kind ?? 'kill',
   );
   const typed = useSignal<Readonly<Record<string, string>>>(
-    Object.fromEntries(Object.entries(requested).map(([name, text]) => [`${kind.peek()}.${name}`, text])),
+    Object.fromEntries(Object.entries(queryValues).map(([name, text]) => [`${kind.peek()}.${name}`, text])),
   );
   const isSubmitting = useSignal(false);
   const choice = faultChoices.find((option) => option.kind === kind.value);
@@ -100,7 +100,7 @@ function KindSelector(props: { readonly selectedKind: FaultKind; readonly onSele
   );
 }
 
-const roles = ['leader', 'active scheduler', 'active controller-manager'];
+const roleTargets = ['leader', 'active scheduler', 'active controller-manager'];
 
 function Field(props: {
   readonly field: FaultField;
@@ -114,7 +114,7 @@ function Field(props: {
   if (type === 'target' || type === 'link-end' || type === 'choice') {
     const componentNames = components.value.map(({ name }) => name);
     const { choices = [] } = field;
-    const options = { target: [...roles, ...componentNames], 'link-end': ['*', ...componentNames], choice: choices }[type];
+    const options = { target: [...roleTargets, ...componentNames], 'link-end': ['*', ...componentNames], choice: choices }[type];
     return (
       <label class="field">
         {label}

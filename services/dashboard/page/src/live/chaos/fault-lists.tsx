@@ -4,7 +4,7 @@ import { clockText, durationText } from '../../model/format.js';
 import { activeFaults, faults, heal } from './chaos.js';
 
 export function FaultLists() {
-  const past = faults.value.filter(({ state }) => state === 'healed' || state === 'failed');
+  const pastFaults = faults.value.filter(({ state }) => state === 'healed' || state === 'failed');
   return (
     <>
       <section class="card" aria-label="Active faults">
@@ -40,7 +40,7 @@ export function FaultLists() {
           </ul>
         )}
       </section>
-      <FaultHistory past={past} />
+      <FaultHistory pastFaults={pastFaults} />
     </>
   );
 }
@@ -53,19 +53,19 @@ const originLabels: Readonly<Record<FaultRecord['origin'], string>> = {
 };
 
 /** Lists past faults with their failover reports. Also used for recordings. */
-export function FaultHistory({ past }: { readonly past: readonly FaultRecord[] }) {
+export function FaultHistory({ pastFaults }: { readonly pastFaults: readonly FaultRecord[] }) {
   const expandedId = useSignal('');
   return (
     <section class="card" aria-label="Past faults">
       <div class="card-head">
         <h2>Past</h2>
-        <span class="badge number">{past.length}</span>
+        <span class="badge number">{pastFaults.length}</span>
       </div>
-      {past.length === 0 ? (
+      {pastFaults.length === 0 ? (
         <p class="card-body muted">Past faults are listed here, with their impact on clients.</p>
       ) : (
         <ul class="faults">
-          {past.map((record) => (
+          {pastFaults.map((record) => (
             <li key={record.id}>
               <button
                 type="button"

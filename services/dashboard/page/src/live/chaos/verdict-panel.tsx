@@ -64,7 +64,7 @@ function CheckResults({ report }: { readonly report: VerdictReport }) {
   const { outageMs, lastFailure, skipped } = services;
   const failureText = outageMs === undefined ? lastFailure : `no response for ${durationText(outageMs)}`;
   const countsText = `${countText(services.requests)} requests, ${countText(services.failed)} failed`;
-  const responses = failureText === undefined ? countsText : `${countsText}: ${failureText}`;
+  const servicesSummary = failureText === undefined ? countsText : `${countsText}: ${failureText}`;
   return (
     <ul class="verdict-lines">
       <CheckResult
@@ -89,7 +89,7 @@ function CheckResults({ report }: { readonly report: VerdictReport }) {
       <CheckResult
         passed={services.requests === 0 ? null : outageMs === undefined}
         title="Services respond"
-        text={skipped === undefined ? responses : `not checked: ${skipped}`}
+        text={skipped === undefined ? servicesSummary : `not checked: ${skipped}`}
       />
     </ul>
   );

@@ -14,7 +14,7 @@ import { link } from '../../router.js';
 
 const refreshMs = 500;
 /** The minimum number of polls. Other components report the response and the diff a little later. */
-const roundsMin = 3;
+const pollsMin = 3;
 
 export interface MessageRef extends Pick<ListedMessage, 'from' | 'to' | 'kind' | 'key' | 'timeMs'> {
   readonly id?: number;
@@ -24,17 +24,17 @@ function useMessageDetails(messageRef: MessageRef) {
   const details = useSignal<OpenedMessage | undefined>(undefined);
   const error = useSignal('');
   useEffect(() => {
-    let rounds = 0;
+    let pollCount = 0;
     return poll(async () => {
       const previousDetails = details.peek();
       const awaitsResponse = previousDetails?.expectsAnswer === true && previousDetails.answer === undefined && error.peek() === '';
-      rounds += 1;
-      if (rounds > roundsMin && !awaitsResponse) return;
+      pollCount += 1;
+      if (pollCount > pollsMin && !awaitsResponse) return;
       try {
         details.value = await requestJson<OpenedMessage>('/dashboard/message', { method: 'POST', body: messageRef });
       } catch (failure) {
         if (!(failure instanceof ApiError || failure instanceof TypeError)) throw failure;
-        if (rounds >= roundsMin) error.value = failure.message;
+        if (pollCount >= pollsMin) error.value = failure.message;
       }
     }, refreshMs);
   }, [messageRef]);

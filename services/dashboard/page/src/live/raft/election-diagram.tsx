@@ -11,7 +11,7 @@ import { components, onFlow } from '../live.js';
 import { nextMessage } from '../next-message.js';
 import { findBrokenLinks } from '../topology/broken-links.js';
 import { ElectionMember } from './election-member.js';
-import { raftChanges, raftHistory, raftNowMs } from './history.js';
+import { raftChangeCount, raftHistory, raftNowMs } from './history.js';
 
 const visibleEntryCount = 7;
 const dotTravelMs = 500;
@@ -33,7 +33,7 @@ export function ElectionDiagram(props: {
   const frameRef = useRef<HTMLDivElement>(null);
   const size = useSize(frameRef);
   // Reading the signal redraws the diagram whenever an etcd member reports its state.
-  void raftChanges.value;
+  void raftChangeCount.value;
   const states = components.value.filter(({ component }) => component === 'etcd-raft');
   const memberNames = states.map(({ name }) => name);
   const snapshots = raftHistory.membersAt(Number.POSITIVE_INFINITY);

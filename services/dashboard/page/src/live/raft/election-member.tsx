@@ -1,7 +1,7 @@
 import type { RaftElectionTimer, RaftMemberStatus } from '@kubelab/telemetry/recording';
 import type { Box } from '../../model/boxes.js';
 import type { Card } from '../../model/cards.js';
-import { type RaftMoment, roleText, termAt } from '../../model/raft-history.js';
+import { type RaftMemberSnapshot, roleText, termAt } from '../../model/raft-history.js';
 import { partsOfComponent } from '../../model/scene.js';
 import { boxStyle } from '../topology/box-style.js';
 import { highlightClass } from '../topology/scene.js';
@@ -12,7 +12,7 @@ import { Votes } from './votes.js';
 
 /** An etcd member in the election diagram, with its term, timer, role, votes and latest log entries. */
 export function ElectionMember(props: {
-  readonly snapshot: RaftMoment;
+  readonly snapshot: RaftMemberSnapshot;
   readonly momentMs: number;
   readonly card: Card;
   readonly box: Box;
@@ -25,8 +25,8 @@ export function ElectionMember(props: {
   const { name } = props.snapshot;
   // Ignore the last reported status of a member that is down or not responding, because that status is stale.
   const status = card.variant === 'down' || card.variant === 'silent' ? undefined : props.snapshot.status;
-  const reported = useElectionTimer({ history: raftHistory, name, momentMs, isLive: true });
-  const timer = status && reported;
+  const reportedTimer = useElectionTimer({ history: raftHistory, name, momentMs, isLive: true });
+  const timer = status && reportedTimer;
   return (
     <button
       type="button"

@@ -29,14 +29,14 @@ export function useElectionTimer({
   momentMs,
   isLive,
 }: ElectionTimerProps): RaftElectionTimer | undefined {
-  const [frame, setFrame] = useState({ momentMs, passedMs: 0 });
+  const [frame, setFrame] = useState({ momentMs, elapsedMs: 0 });
   useEffect(() => {
     if (!isLive || matchMedia('(prefers-reduced-motion: reduce)').matches) return undefined;
     const startMs = clusterNowMs();
-    const interval = setInterval(() => setFrame({ momentMs, passedMs: clusterNowMs() - startMs }), frameMs);
+    const interval = setInterval(() => setFrame({ momentMs, elapsedMs: clusterNowMs() - startMs }), frameMs);
     return () => clearInterval(interval);
   }, [momentMs, isLive]);
-  return history.timerAt(name, momentMs + (frame.momentMs === momentMs ? frame.passedMs : 0));
+  return history.timerAt(name, momentMs + (frame.momentMs === momentMs ? frame.elapsedMs : 0));
 }
 
 export function isTimerLow({ leftMs, timeoutMs }: RaftElectionTimer): boolean {

@@ -5,11 +5,11 @@ import { onRewind } from '../../tab/tab.js';
 import { components, onRaft } from '../live.js';
 
 /**
- * The Raft history since the dashboard was opened, recorded whichever view is open. `raftChanges` increases
+ * The Raft history since the dashboard was opened, recorded whichever view is open. `raftChangeCount` increases
  * with each addition.
  */
 export let raftHistory = new RaftHistory();
-export const raftChanges = signal(0);
+export const raftChangeCount = signal(0);
 
 /** Every configured etcd member, including those that have never responded. */
 export const memberStates = computed(() =>
@@ -20,14 +20,14 @@ export const memberStates = computed(() =>
  * The server's timestamp of the latest Raft report. The time of receipt is not used, because a busy browser
  * processes reports late.
  */
-let reportedMs = 0;
+let lastReportAtMs = 0;
 
 /**
  * Returns the current time, but never a time before the latest Raft report. The dashboard's clock is rounded
  * and can lag.
  */
 export function raftNowMs(): number {
-  return Math.max(reportedMs, clusterNowMs());
+  return Math.max(lastReportAtMs, clusterNowMs());
 }
 
 function hasSamples(name: string): boolean {
@@ -35,11 +35,11 @@ function hasSamples(name: string): boolean {
 }
 
 onRaft(({ atMs, members, gone: disconnectedNames }) => {
-  reportedMs = atMs;
+  lastReportAtMs = atMs;
   for (const member of members) raftHistory.add(atMs, member.name, member);
   // A member that is being added has no connection yet, which is not an outage.
   for (const name of disconnectedNames.filter(hasSamples)) raftHistory.add(atMs, name, undefined);
-  raftChanges.value += 1;
+  raftChangeCount.value += 1;
 });
 
 components.subscribe((states) => {
@@ -50,11 +50,11 @@ components.subscribe((states) => {
   for (const { name, sinceMs } of unavailableMembers)
     raftHistory.add(hasSamples(name) ? sinceMs : raftNowMs(), name, undefined);
   const componentNames = states.map(({ name }) => name);
-  const wereMembersRemoved = componentNames.length > 0 && raftHistory.retainMembers(reportedMs, componentNames);
-  if (unavailableMembers.length > 0 || wereMembersRemoved) raftChanges.value += 1;
+  const wereMembersRemoved = componentNames.length > 0 && raftHistory.retainMembers(lastReportAtMs, componentNames);
+  if (unavailableMembers.length > 0 || wereMembersRemoved) raftChangeCount.value += 1;
 });
 
 onRewind(() => {
   raftHistory = new RaftHistory();
-  reportedMs = 0;
+  lastReportAtMs = 0;
 });

@@ -3,40 +3,40 @@ import { useEffect, useMemo } from 'preact/hooks';
 import { clusterNowMs } from '../../cluster-clock.js';
 import type { Flow } from '../../model/flows.js';
 import { messageGroupOf } from '../../model/kinds.js';
-import type { RaftMoment } from '../../model/raft-history.js';
+import type { RaftMemberSnapshot } from '../../model/raft-history.js';
 import { onFlow } from '../live.js';
 import { shortName } from './short-name.js';
 
 /** An arrow remains visible for this long after its last message. */
-const recentMs = 5_000;
+const arrowLifetimeMs = 5_000;
 
 /** Draws each member's vote and the recent Raft messages as arrows between the members. */
 export function RaftArrows({
   snapshots,
   isLive,
 }: {
-  readonly snapshots: readonly RaftMoment[];
+  readonly snapshots: readonly RaftMemberSnapshot[];
   readonly isLive: boolean;
 }) {
-  const recent = useRecentMessages();
+  const recentFlows = useRecentMessages();
   const memberNames = snapshots.map(({ name }) => name);
   const votes = snapshots.flatMap(({ name, status }) =>
     status?.vote ? [{ from: name, to: status.vote, text: `vote in term ${status.term}`, look: 'vote' }] : [],
   );
   const messageArrows = memberNames.flatMap((from) =>
     memberNames.map((to) => {
-      const kinds = recent.filter((flow) => flow.from === from && flow.to === to).map(({ kind }) => kind);
+      const kinds = recentFlows.filter((flow) => flow.from === from && flow.to === to).map(({ kind }) => kind);
       return { from, to, text: kinds.sort().join(', '), look: 'message' };
     }),
   );
   const arrows = [...votes, ...(isLive ? messageArrows : [])].filter(
     ({ from, to, text }) => text !== '' && from !== to && memberNames.includes(to),
   );
-  const percent = (columns: number) => `${(100 * columns) / memberNames.length}%`;
+  const columnsToPercent = (columns: number) => `${(100 * columns) / memberNames.length}%`;
   return (
     <section class="card raft-arrows" aria-label="Votes and messages">
       <div class="card-head">
-        <h2>{isLive ? `Votes, and messages of the last ${recentMs / 1_000} s` : 'Votes'}</h2>
+        <h2>{isLive ? `Votes, and messages of the last ${arrowLifetimeMs / 1_000} s` : 'Votes'}</h2>
       </div>
       <p class="raft-arrows-names" aria-hidden="true">
         {snapshots.map(({ name, status }) => (
@@ -48,7 +48,7 @@ export function RaftArrows({
       {arrows.length === 0 ? (
         <p class="card-body muted">None observed.</p>
       ) : (
-        <ul style={{ backgroundSize: percent(1) }}>
+        <ul style={{ backgroundSize: columnsToPercent(1) }}>
           {arrows.map(({ from, to, text, look }) => {
             const fromColumn = memberNames.indexOf(from);
             const toColumn = memberNames.indexOf(to);
@@ -57,8 +57,8 @@ export function RaftArrows({
                 key={`${look} ${from} ${to}`}
                 class={`raft-arrow-${look} ${toColumn < fromColumn ? 'raft-arrow-left' : ''}`}
                 style={{
-                  marginLeft: percent(Math.min(fromColumn, toColumn) + 0.5),
-                  width: percent(Math.abs(toColumn - fromColumn)),
+                  marginLeft: columnsToPercent(Math.min(fromColumn, toColumn) + 0.5),
+                  width: columnsToPercent(Math.abs(toColumn - fromColumn)),
                 }}
                 aria-label={`${from} to ${to}: ${text}`}
               >
@@ -86,6 +86,6 @@ function useRecentMessages(): Flow[] {
       }),
     [],
   );
-  for (const [key, { atMs }] of latestFlows) if (clusterNowMs() - atMs > recentMs) latestFlows.delete(key);
+  for (const [key, { atMs }] of latestFlows) if (clusterNowMs() - atMs > arrowLifetimeMs) latestFlows.delete(key);
   return [...latestFlows.values()];
 }

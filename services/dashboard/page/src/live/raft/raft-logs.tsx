@@ -1,4 +1,4 @@
-import { type RaftMoment, termAt } from '../../model/raft-history.js';
+import { type RaftMemberSnapshot, termAt } from '../../model/raft-history.js';
 import { shortName } from './short-name.js';
 
 const cellCount = 36;
@@ -9,7 +9,7 @@ const spareCells = 2;
  * Shows the tail of each etcd member's Raft log, one row per member: each entry's term, whether it is
  * appended, committed or applied, and the leader's match index for each follower.
  */
-export function RaftLogs({ snapshots }: { readonly snapshots: readonly RaftMoment[] }) {
+export function RaftLogs({ snapshots }: { readonly snapshots: readonly RaftMemberSnapshot[] }) {
   const lastIndex = Math.max(0, ...snapshots.map(({ status }) => status?.lastIndex ?? 0));
   const firstIndex = Math.max(1, lastIndex + spareCells - cellCount + 1);
   const indexes = Array.from({ length: cellCount }, (_, offset) => firstIndex + offset);
@@ -71,7 +71,7 @@ export function RaftLogs({ snapshots }: { readonly snapshots: readonly RaftMomen
   );
 }
 
-function cellClass(status: RaftMoment['status'], index: number): string {
+function cellClass(status: RaftMemberSnapshot['status'], index: number): string {
   if (status === undefined) return 'cell-unknown';
   if (index > status.lastIndex) return 'cell-empty';
   if (index < status.firstIndex) return 'cell-compacted';
@@ -79,7 +79,7 @@ function cellClass(status: RaftMoment['status'], index: number): string {
   return index <= status.commitIndex ? 'cell-committed' : 'cell-appended';
 }
 
-function beginsTerm(status: RaftMoment['status'], index: number): boolean {
+function beginsTerm(status: RaftMemberSnapshot['status'], index: number): boolean {
   const [previousTerm, term] = [termAt(status, index - 1), termAt(status, index)];
   return previousTerm !== undefined && term !== undefined && previousTerm !== term;
 }

@@ -2,7 +2,7 @@ import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { ageText, clockText, durationText } from '../../model/format.js';
 import { addUnreportedMembers, type Quorum, quorumAt, quorumText } from '../../model/quorum.js';
-import { type Ballot, type RaftHistory, type RaftMoment, roleText } from '../../model/raft-history.js';
+import { type Ballot, type RaftHistory, type RaftMemberSnapshot, roleText } from '../../model/raft-history.js';
 import { link } from '../../router.js';
 import { Notice } from '../../ui/notice.js';
 import type { ComponentState } from '../live.js';
@@ -90,7 +90,7 @@ export function RaftPanel({ history, nowMs, title, atMs, earlierElections, state
 
 function Header(props: {
   readonly title: string;
-  readonly snapshots: readonly RaftMoment[];
+  readonly snapshots: readonly RaftMemberSnapshot[];
   readonly quorum?: Quorum;
   readonly momentMs?: number;
   readonly selectedTime?: SelectedTime;
@@ -138,7 +138,7 @@ function Header(props: {
 }
 
 function MemberCard(props: {
-  readonly snapshot: RaftMoment;
+  readonly snapshot: RaftMemberSnapshot;
   readonly momentMs: number;
   readonly state: ComponentState | undefined;
   readonly ballots: readonly Ballot[];

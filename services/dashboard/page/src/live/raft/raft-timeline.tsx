@@ -26,7 +26,7 @@ export function RaftTimeline(props: {
   const { history, fromMs, endMs, selectedTime } = props;
   const durationMs = Math.max(1, endMs - fromMs);
   const cursorTimeMs = selectedTime.value ?? endMs;
-  const percent = (ms: number) => `${(100 * (ms - fromMs)) / durationMs}%`;
+  const timeToPercent = (ms: number) => `${(100 * (ms - fromMs)) / durationMs}%`;
   const stepToChange = (direction: 1 | -1) => {
     selectedTime.value = history.adjacentChangeMs(cursorTimeMs, direction) ?? cursorTimeMs;
   };
@@ -45,25 +45,25 @@ export function RaftTimeline(props: {
           <div class="time-band" key={name}>
             <span class="time-name">{shortName(name)}</span>
             <div class="time-track">
-              {history.roles(name, endMs).map((span) => (
+              {history.roleSpans(name, endMs).map((span) => (
                 <span
                   key={span.fromMs}
                   class={`time-span time-${span.role}`}
                   title={`${roleText(span.role)}, term ${span.term}`}
                   style={{
-                    left: percent(span.fromMs),
+                    left: timeToPercent(span.fromMs),
                     width: `${(100 * (span.toMs - span.fromMs)) / durationMs}%`,
                   }}
                 />
               ))}
-              <span class="time-cursor" style={{ left: percent(cursorTimeMs) }} />
+              <span class="time-cursor" style={{ left: timeToPercent(cursorTimeMs) }} />
             </div>
           </div>
         ))}
       </div>
       <div class="time-axis muted number" aria-hidden="true">
         {ticksOf(durationMs).map(({ atMs, text }) => (
-          <span key={atMs} style={{ right: percent(fromMs + atMs) }}>
+          <span key={atMs} style={{ right: timeToPercent(fromMs + atMs) }}>
             {atMs === 0 ? 'now' : `${text} ago`}
           </span>
         ))}

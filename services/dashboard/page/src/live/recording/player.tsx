@@ -7,7 +7,7 @@ import type { MessageGroup } from '../../model/kinds.js';
 import type { Playback } from '../../model/playback.js';
 import { type LinkRate, linkKey } from '../../model/rates.js';
 import { RaftPanel } from '../raft/raft-panel.js';
-import { Plane } from '../topology/plane.js';
+import { TopologyDiagram } from '../topology/plane.js';
 import { RecordedMessages } from './recorded-messages.js';
 
 const speeds = [0.1, 0.5, 1, 4, 16] as const;
@@ -23,20 +23,20 @@ const noHiddenGroups: ReadonlySet<MessageGroup> = new Set();
  */
 function usePlaying(playback: Playback) {
   const t = useSignal(0);
-  const playing = useSignal(false);
+  const isPlaying = useSignal(false);
   const speed = useSignal<number>(1);
   const listeners = useRef(new Set<(flows: readonly Flow[]) => void>());
   useEffect(() => {
     let lastFrameMs = performance.now();
     let frameId = requestAnimationFrame(function tick(nowMs) {
-      const passedMs = Math.min(nowMs - lastFrameMs, frameMsMax) * speed.value;
+      const elapsedMs = Math.min(nowMs - lastFrameMs, frameMsMax) * speed.value;
       lastFrameMs = nowMs;
-      if (playing.value) {
-        const nextPositionMs = Math.min(playback.lengthMs, t.value + passedMs);
+      if (isPlaying.value) {
+        const nextPositionMs = Math.min(playback.lengthMs, t.value + elapsedMs);
         const flows = playback.flowsBetween(t.value, nextPositionMs);
         if (flows.length > 0) for (const listener of listeners.current) listener(flows);
         t.value = nextPositionMs;
-        if (nextPositionMs >= playback.lengthMs) playing.value = false;
+        if (nextPositionMs >= playback.lengthMs) isPlaying.value = false;
       }
       frameId = requestAnimationFrame(tick);
     });
@@ -46,12 +46,12 @@ function usePlaying(playback: Playback) {
     listeners.current.add(listener);
     return () => void listeners.current.delete(listener);
   };
-  return { t, playing, speed, onFlow };
+  return { t, playing: isPlaying, speed, onFlow };
 }
 
 /** Plays a recording from any moment at any speed. Space starts and pauses, arrow keys move step by step. */
 export function Player({ playback }: { readonly playback: Playback }) {
-  const { t, playing, speed, onFlow } = usePlaying(playback);
+  const { t, playing: isPlaying, speed, onFlow } = usePlaying(playback);
   const tab = useSignal<(typeof tabs)[number]>('Topology');
   const selected = useSignal('');
   const states = playback.statesAt(t.value);
@@ -65,7 +65,7 @@ export function Player({ playback }: { readonly playback: Playback }) {
   );
   return (
     <>
-      <Controls playback={playback} t={t} playing={playing} speed={speed} />
+      <Controls playback={playback} t={t} isPlaying={isPlaying} speed={speed} />
       <fieldset class="segments recording-tabs" aria-label="What is shown">
         {tabs.map((name) => (
           <button
@@ -88,7 +88,7 @@ export function Player({ playback }: { readonly playback: Playback }) {
         </p>
       )}
       {tab.value === 'Topology' ? (
-        <Plane
+        <TopologyDiagram
           states={states}
           faults={parsedFaults}
           onFlow={onFlow}
@@ -157,13 +157,13 @@ interface MutableValue<T> {
 function Controls(props: {
   readonly playback: Playback;
   readonly t: MutableValue<number>;
-  readonly playing: MutableValue<boolean>;
+  readonly isPlaying: MutableValue<boolean>;
   readonly speed: MutableValue<number>;
 }) {
-  const { playback, t, playing, speed } = props;
+  const { playback, t, isPlaying, speed } = props;
   const toggle = () => {
     if (t.value >= playback.lengthMs) t.value = 0;
-    playing.value = !playing.value;
+    isPlaying.value = !isPlaying.value;
   };
   const marks = [...playback.faultMarks(), ...playback.notes];
   const note = playback.notes.findLast((candidate) => candidate.t <= t.value);
@@ -174,9 +174,9 @@ function Controls(props: {
           type="button"
           class="button button-primary player-play"
           onClick={toggle}
-          aria-label={playing.value ? 'Pause' : 'Play'}
+          aria-label={isPlaying.value ? 'Pause' : 'Play'}
         >
-          {playing.value ? '❚❚' : '▶'}
+          {isPlaying.value ? '❚❚' : '▶'}
         </button>
         <div class="player-track">
           <input

@@ -34,19 +34,19 @@ export function Bands(props: {
   );
   const failureByService = new Map(recentFailures.map(({ service, outcome }) => [service, outcome]));
   const callersByService = collectCallers(chart, sinceMs);
-  const renderHeader = (placed: PlacedHeader) => {
-    const { kind, key, pods, endpoints } = placed.head;
+  const renderHeader = (placedHeader: PlacedHeader) => {
+    const { kind, key, pods, endpoints } = placedHeader.head;
     const [namespace, name] = key.split('/');
     const [failure, rate = 0] = kind === 'service' ? [failureByService.get(key), rates.get(key)] : [];
     const isDown = kind === 'service' && !endpoints && pods?.every(({ tone }) => tone !== 'ready');
     const isUnreachable = kind === 'service' && pods?.every((pod) => podProblems.value.has(pod.key));
-    const hasProblem = isDown || isUnreachable || failure !== undefined || placed.head.isServed === false;
+    const hasProblem = isDown || isUnreachable || failure !== undefined || placedHeader.head.isServed === false;
     return (
       <button
         type="button"
-        key={`${kind}/${key}/${placed.band.machines[0]?.name}`}
-        class={`head head-${kind} ${hasProblem ? 'head-bad' : ''} ${highlightClass(partsOfHeader(placed.head))}`}
-        style={boxStyle(placed)}
+        key={`${kind}/${key}/${placedHeader.band.machines[0]?.name}`}
+        class={`head head-${kind} ${hasProblem ? 'head-bad' : ''} ${highlightClass(partsOfHeader(placedHeader.head))}`}
+        style={boxStyle(placedHeader)}
         title={`${kindTitles[kind]} ${key}`}
         data-service={kind === 'service' ? key : undefined}
         disabled={kind === 'workload'}
@@ -58,7 +58,7 @@ export function Bands(props: {
         </span>
         <span class="head-rate number">{rate > 0 ? `${rateText(rate)}/s` : ''}</span>
         <span class="head-words">
-          {kindTitles[kind]} · {isDown ? 'no ready pod' : (failure ?? stateOf(placed.head))}
+          {kindTitles[kind]} · {isDown ? 'no ready pod' : (failure ?? stateOf(placedHeader.head))}
         </span>
       </button>
     );

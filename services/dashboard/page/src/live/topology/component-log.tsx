@@ -16,18 +16,18 @@ const pollMs = 2_000;
  */
 export function ComponentLog({ name }: { readonly name: string }) {
   const lines = useSignal<readonly LogLine[] | undefined>(undefined);
-  const problem = useSignal('');
+  const errorMessage = useSignal('');
   useEffect(() => {
     const unmounted = new AbortController();
     const refresh = async () => {
       try {
         const query = { component: name, limit: linesMax };
         lines.value = (await queryHistory<LogResponse>('logs', query, unmounted.signal)).lines.toReversed();
-        problem.value = '';
+        errorMessage.value = '';
       } catch (error) {
         if (unmounted.signal.aborted) return;
         if (!(error instanceof ApiError) && !(error instanceof TypeError)) throw error;
-        problem.value = error.message;
+        errorMessage.value = error.message;
       }
     };
     const stop = poll(refresh, pollMs);
@@ -50,8 +50,8 @@ export function ComponentLog({ name }: { readonly name: string }) {
           <a href={`#/logs?${query}`}>All logs</a> · <a href={`#/usage?${query}`}>Usage</a>
         </span>
       </div>
-      {problem.value === '' ? null : (
-        <p class="side-text muted">The log could not be loaded: {problem.value}</p>
+      {errorMessage.value === '' ? null : (
+        <p class="side-text muted">The log could not be loaded: {errorMessage.value}</p>
       )}
       {lines.value?.length === 0 ? <p class="side-text muted">No log lines.</p> : null}
       <ol class="component-log">

@@ -5,11 +5,11 @@ import { moveAlong, type Track, trackOf } from '../../model/track.js';
 
 /** Limits the number of moving dots, and how many connections of one report are animated. */
 const dotsMax = 120;
-const perReportMax = 7;
+const connectionsPerReportMax = 7;
 /** The start times of dots that are added together are staggered over this period. */
 const spreadMs = 100;
 /** The dot of a retry starts this long after the dot of the previous attempt. */
-const retryMs = 150;
+const retryOffsetMs = 150;
 const pixelsPerMs = 0.55;
 const travelMs = { min: 700, max: 1_800 };
 
@@ -41,7 +41,7 @@ export class ConnectionDots {
     routesOf: (connection: Connection) => readonly ConnectionRoute[],
   ): void {
     if (matchMedia('(prefers-reduced-motion: reduce)').matches) return;
-    const sample = connections.slice(-perReportMax);
+    const sample = connections.slice(-connectionsPerReportMax);
     for (const [index, connection] of sample.entries())
       for (const [attempt, { route, isFailed }] of routesOf(connection)
         .slice(0, dotsMax - this.#dots.size)
@@ -49,7 +49,7 @@ export class ConnectionDots {
         const element = this.#parent.appendChild(document.createElement('span'));
         element.className = `way-dot ${isFailed ? 'way-failed' : 'way-good'}`;
         element.addEventListener('pointerdown', () => this.#onOpen(connection));
-        const startMs = animationNowMs() + (index / sample.length) * spreadMs + attempt * retryMs;
+        const startMs = animationNowMs() + (index / sample.length) * spreadMs + attempt * retryOffsetMs;
         this.#dots.add({ element, track: trackOf(route), startMs });
       }
     this.#animate();

@@ -1,5 +1,5 @@
 import './connections.css';
-import { type Connection, remarkOn, resultOf, routeNamesOf, shortKey } from '@kubelab/telemetry/connections';
+import { type Connection, explainConnection, resultOf, routeNamesOf, shortKey } from '@kubelab/telemetry/connections';
 import { useSignal } from '@preact/signals';
 import { clockText } from '../../model/format.js';
 import { hasProblem } from '../../model/recent-connections.js';
@@ -82,7 +82,7 @@ export function ConnectionList(props: {
               <ResultBadge connection={connection} /> <strong>{shortKey(connection.service)}</strong>
               <time class="muted number">{clockText(connection.startMs)}</time>
               <span>{routeText(connection)}</span>
-              {hasProblem(connection) ? <span class="is-failed">{remarkOn(connection)}</span> : null}
+              {hasProblem(connection) ? <span class="is-failed">{explainConnection(connection)}</span> : null}
             </button>
           </li>
         ))}

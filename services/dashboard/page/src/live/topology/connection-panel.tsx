@@ -1,4 +1,4 @@
-import { failedAttempts, lastHop, remarkOn, resultOf, shortKey } from '@kubelab/telemetry/connections';
+import { failedAttempts, lastHop, explainConnection, resultOf, shortKey } from '@kubelab/telemetry/connections';
 import { stepsOf } from '../../model/connection-steps.js';
 import { bytesText, clockText, durationText } from '../../model/format.js';
 import { hasProblem } from '../../model/recent-connections.js';
@@ -7,7 +7,7 @@ import { ResultBadge } from './connection-list.js';
 import { findSelectedConnection } from './connection-selection.js';
 
 /** The dashboard detects a component's exit within this time. */
-const pollMs = 1_000;
+const detectionDelayMs = 1_000;
 
 /** The trace of one connection: its outcome, then each step from the DNS query to the pod. */
 export function ConnectionPanel(props: {
@@ -23,21 +23,21 @@ export function ConnectionPanel(props: {
     );
   const { service, startMs, durationMs, sentBytes, receivedBytes } = connection;
   const { protocol, status } = lastHop(connection);
-  const remark = remarkOn(connection);
+  const explanation = explainConnection(connection);
   const failedNodes = failedAttempts(connection)
     .filter(({ result }) => result !== 'denied')
     .map(({ name, node }) => node ?? name);
   const unresponsiveNode = components.value.find(
     ({ name, state, sinceMs }) =>
-      failedNodes.includes(name) && (state === 'down' || state === 'silent') && sinceMs < startMs + pollMs,
+      failedNodes.includes(name) && (state === 'down' || state === 'silent') && sinceMs < startMs + detectionDelayMs,
   );
   return (
     <>
       <p class="side-text">
         <ResultBadge connection={connection} /> {protocol} {status} at {clockText(startMs)}
       </p>
-      {remark === '' ? null : (
-        <p class={`side-text connection-reason ${hasProblem(connection) ? 'is-failed' : ''}`}>{remark}.</p>
+      {explanation === '' ? null : (
+        <p class={`side-text connection-reason ${hasProblem(connection) ? 'is-failed' : ''}`}>{explanation}.</p>
       )}
       {unresponsiveNode === undefined ? null : (
         <p class="side-text">

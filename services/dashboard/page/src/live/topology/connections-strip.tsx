@@ -1,5 +1,5 @@
 import './connections.css';
-import { remarkOn, resultOf, shortKey } from '@kubelab/telemetry/connections';
+import { explainConnection, resultOf, shortKey } from '@kubelab/telemetry/connections';
 import { clockText, rateText } from '../../model/format.js';
 import { hasProblem, lastSeenMs } from '../../model/recent-connections.js';
 import { connectionRates, connections, connectionFailures } from '../connections.js';
@@ -16,7 +16,7 @@ export function ConnectionsStrip({ select }: { readonly select: (selection: stri
   const [latestConnection, latestFailure] = [connections.value.at(-1), connectionFailures.value.at(-1)];
   if (latestConnection === undefined) return null;
   const shownConnection = latestFailure && lastSeenMs(latestConnection) - lastSeenMs(latestFailure) < failureDisplayMs ? latestFailure : latestConnection;
-  const rate = [...connectionRates().values()].reduce((sum, count) => sum + count, 0);
+  const totalRate = [...connectionRates().values()].reduce((sum, count) => sum + count, 0);
   const isBad = hasProblem(shownConnection);
   // A connection that had a problem but is now open is shown as rerouted.
   const result = isBad && resultOf(shownConnection) === 'open' ? 'rerouted' : resultOf(shownConnection);
@@ -24,7 +24,7 @@ export function ConnectionsStrip({ select }: { readonly select: (selection: stri
   return (
     <section class="connections-strip" aria-label="Connections">
       <button type="button" class="badge number topology-links" onClick={() => select('connections')}>
-        Connections: {rateText(rate)}/s
+        Connections: {rateText(totalRate)}/s
       </button>
       <button
         type="button"
@@ -37,7 +37,7 @@ export function ConnectionsStrip({ select }: { readonly select: (selection: stri
         <strong>
           {shortKey(shownConnection.service)} {result}:
         </strong>{' '}
-        {isBad ? remarkOn(shownConnection) : routeText(shownConnection)}
+        {isBad ? explainConnection(shownConnection) : routeText(shownConnection)}
       </button>
     </section>
   );

@@ -113,16 +113,16 @@ export class FlowCanvas {
     this.#layout = layout;
     this.#lines = new Map();
     this.#scale = scale;
-    const ratio = Math.min(devicePixelRatio, 2);
+    const pixelRatio = Math.min(devicePixelRatio, 2);
     // End the canvas at the last card, because the pod rows below it may be many screens high.
     const linksHeight =
       Math.max(layout.bus.y + layout.bus.height, bottomOf([...layout.places.values()])) + sparkLength;
     const [width, height] = [layout.width * scale, linksHeight * scale];
-    this.#canvas.width = Math.round(width * ratio);
-    this.#canvas.height = Math.round(height * ratio);
+    this.#canvas.width = Math.round(width * pixelRatio);
+    this.#canvas.height = Math.round(height * pixelRatio);
     this.#canvas.style.width = `${width}px`;
     this.#canvas.style.height = `${height}px`;
-    this.#context.setTransform(ratio * scale, 0, 0, ratio * scale, 0, 0);
+    this.#context.setTransform(pixelRatio * scale, 0, 0, pixelRatio * scale, 0, 0);
     this.#sparks = [];
     // The resize has cleared the canvas, so the next frame must not be skipped.
     this.#drawnAtMs = 0;

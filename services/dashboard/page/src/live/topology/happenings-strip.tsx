@@ -27,13 +27,13 @@ const incidentLink = ({ id }: IncidentSummary) => link('/incidents', String(id))
  * first experiment: to kill the leader.
  */
 export function ActivityStrip() {
-  const recent = useIncidents();
+  const recentIncidents = useIncidents();
   const lines = useActivityEntries();
-  const isHealthy = emptyServices.value.length === 0 && recent.incidents.length === 0;
+  const isHealthy = emptyServices.value.length === 0 && recentIncidents.incidents.length === 0;
   return (
     <>
-      <FreshnessBanner freshness={recent.freshness} receivedMs={recent.receivedMs} error={recent.error} />
-      <ServiceAlerts incidents={recent.incidents} />
+      <FreshnessBanner freshness={recentIncidents.freshness} receivedAtMs={recentIncidents.receivedMs} error={recentIncidents.error} />
+      <ServiceAlerts incidents={recentIncidents.incidents} />
       <section class="happenings" aria-label="What happened">
         {lines.length === 0 && isHealthy ? (
           <p class="happenings-none">
@@ -48,12 +48,12 @@ export function ActivityStrip() {
               <ActivityLine
                 key={`${entry.name} ${entry.text}`}
                 entry={entry}
-                incident={findRelatedIncident(entry, recent.incidents)}
+                incident={findRelatedIncident(entry, recentIncidents.incidents)}
               />
             ))}
           </ol>
         )}
-        <IncidentLinks {...recent} />
+        <IncidentLinks {...recentIncidents} />
         <KillLeaderButton />
       </section>
     </>
@@ -138,7 +138,7 @@ function IncidentLinks({ incidents, receivedMs, error }: RecentIncidents) {
 }
 
 function KillLeaderButton() {
-  const problem = lacksComponent('chaos') ? 'needs chaos-0' : 'chaos-0 is not responding';
+  const unavailableReason = lacksComponent('chaos') ? 'needs chaos-0' : 'chaos-0 is not responding';
   const isKilling = useSignal(false);
   const killLeader = async () => {
     isKilling.value = true;
@@ -156,7 +156,7 @@ function KillLeaderButton() {
         Kill the leader
       </button>
       <p class="muted" role="status" title={chaosMessage.value}>
-        {chaosError.value === '' ? chaosMessage.value : problem}
+        {chaosError.value === '' ? chaosMessage.value : unavailableReason}
       </p>
     </div>
   );

@@ -9,7 +9,7 @@ import { queryHistory } from '../../past.js';
 import { activityEntries, updateActivity } from '../happenings.js';
 
 const pollMs = 1_500;
-const recentMs = 3_600_000;
+const lookbackMs = 3_600_000;
 
 export interface RecentIncidents {
   /** Oldest first. */
@@ -26,20 +26,20 @@ export interface RecentIncidents {
  */
 export function useIncidents(): RecentIncidents {
   const receivedMs = useSignal<number | undefined>(undefined);
-  const recent = useSignal<RecentIncidents>({ incidents: [], receivedMs, error: '' });
+  const recentIncidents = useSignal<RecentIncidents>({ incidents: [], receivedMs, error: '' });
   useEffect(() => {
     const unmounted = new AbortController();
     let lastCorrectedVersion = '';
     const refresh = async () => {
       try {
-        const period = { sinceMs: Math.round(clusterNowMs() - recentMs) };
+        const period = { sinceMs: Math.round(clusterNowMs() - lookbackMs) };
         const { incidents, freshness } = await queryHistory<IncidentList>(
           'incidents',
           period,
           unmounted.signal,
         );
         receivedMs.value = clusterNowMs();
-        recent.value = { incidents, freshness, receivedMs, error: '' };
+        recentIncidents.value = { incidents, freshness, receivedMs, error: '' };
         const latestEntry = activityEntries.peek().find(({ step }) => step !== undefined);
         const incident = latestEntry && findRelatedIncident(latestEntry, incidents);
         const version = `${latestEntry?.name} ${latestEntry?.text} ${incident?.id} ${incident?.stepCount}`;
@@ -50,7 +50,7 @@ export function useIncidents(): RecentIncidents {
       } catch (error) {
         if (unmounted.signal.aborted) return;
         if (!(error instanceof ApiError) && !(error instanceof TypeError)) throw error;
-        recent.value = { ...recent.peek(), error: error.message };
+        recentIncidents.value = { ...recentIncidents.peek(), error: error.message };
       }
     };
     const stop = poll(refresh, pollMs);
@@ -59,5 +59,5 @@ export function useIncidents(): RecentIncidents {
       stop();
     };
   }, []);
-  return recent.value;
+  return recentIncidents.value;
 }

@@ -129,7 +129,7 @@ function MessageRow(props: {
   );
 }
 
-const presets: readonly {
+const faultPresets: readonly {
   readonly title: string;
   readonly fault: Omit<LinkFault, 'kind' | 'from' | 'to'>;
 }[] = [
@@ -161,7 +161,7 @@ function LinkFaults({ a, b }: { readonly a: string; readonly b: string }) {
         </button>
       </div>
       <div class="actions-row">
-        {presets.map(({ title, fault }) => (
+        {faultPresets.map(({ title, fault }) => (
           <button
             type="button"
             key={title}

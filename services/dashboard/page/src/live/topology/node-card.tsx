@@ -1,4 +1,4 @@
-import type { Placed } from '../../model/boxes.js';
+import type { PlacedCard } from '../../model/boxes.js';
 import type { Card } from '../../model/cards.js';
 import { partsOfComponent } from '../../model/scene.js';
 import { boxStyle } from './box-style.js';
@@ -6,7 +6,7 @@ import { highlightClass } from './scene.js';
 
 /** The clickable card of one component, such as apiserver-0, in the topology diagram. */
 export function ComponentCard(props: {
-  readonly position: Placed;
+  readonly position: PlacedCard;
   readonly card: Card;
   readonly selected: boolean;
   readonly select: (selection: string) => void;

@@ -18,11 +18,11 @@ export function NodeSummary({ placement: { nodes, pods } }: { readonly placement
   const sorted = nodes.toSorted(
     (a, b) => Number(a.ready && !isDown(a.name)) - Number(b.ready && !isDown(b.name)),
   );
-  const rank = ({ tone }: Placement['pods'][number]) => ['ready', 'done'].indexOf(tone);
+  const healthRank = ({ tone }: Placement['pods'][number]) => ['ready', 'done'].indexOf(tone);
   return (
     <ul class="node-summary card" aria-label="Nodes and pods">
       {sorted.slice(0, nodesMax).map(({ name, ready }) => {
-        const nodePods = pods.filter(({ node }) => node === name).sort((a, b) => rank(a) - rank(b));
+        const nodePods = pods.filter(({ node }) => node === name).sort((a, b) => healthRank(a) - healthRank(b));
         const [tone, status] = !ready
           ? ['bad', 'NotReady']
           : isDown(name)

@@ -2,7 +2,7 @@ import { useEffect, useMemo, useRef } from 'preact/hooks';
 import { clusterNowMs } from '../../cluster-clock.js';
 import { filterAndLimitRows, toIngressCard, type Row, buildRows, serviceCard, sliceCard } from '../../model/application.js';
 import { otherNodes } from '../../model/layout.js';
-import { type PodMove, PodMoves } from '../../model/pod-places.js';
+import { type PodMove, PodMoveTracker } from '../../model/pod-places.js';
 import type { Scene } from '../../model/scene.js';
 import { useNodes, useObjects, usePods, useReplicaSets, useWorkloads } from '../../objects/cluster-feeds.js';
 import { foreignNodesOf, type NodeCard } from '../../objects/model/nodes.js';
@@ -59,7 +59,7 @@ export function usePlacement(componentNames: readonly string[], show: Scene['sho
   const services = useObjects({ path: '/api/v1/services' }, serviceCard).items;
   const ingresses = useObjects({ path: '/apis/networking.k8s.io/v1/ingresses' }, toIngressCard).items;
   const slices = useObjects(slicesWithoutSelector, sliceCard).items;
-  const tracker = useMemo(() => new PodMoves(), []);
+  const tracker = useMemo(() => new PodMoveTracker(), []);
   const moves = useMemo(
     () => (podsVersion === 0 ? [] : tracker.update(pods, clusterNowMs(), listOwners())),
     [pods],
@@ -69,8 +69,8 @@ export function usePlacement(componentNames: readonly string[], show: Scene['sho
   const [error = ''] = [podFeed?.state.value, nodeFeed?.state.value].flatMap((state) =>
     state?.kind === 'broken' ? [state.error.message] : [],
   );
-  const reason = error === '' ? 'Loading pods…' : 'Pods unknown';
-  const placeholder = podsVersion === 0 ? reason : undefined;
+  const placeholderText = error === '' ? 'Loading pods…' : 'Pods unknown';
+  const placeholder = podsVersion === 0 ? placeholderText : undefined;
   return useMemo(() => {
     const contentsByBox = new Map<string, { nodes: NodeCard[]; pods: PodCell[] }>();
     const foreignNodes = foreignNodesOf(nodes, componentNames);
@@ -103,7 +103,7 @@ export function usePlacement(componentNames: readonly string[], show: Scene['sho
 
 function reportMoves(moves: readonly PodMove[]): void {
   updateActivity((activityLog) => {
-    for (const { from, to } of moves) activityLog.replaced({ from: from.node, to: to.node }, clusterNowMs());
+    for (const { from, to } of moves) activityLog.recordReplacement({ from: from.node, to: to.node }, clusterNowMs());
   });
 }
 

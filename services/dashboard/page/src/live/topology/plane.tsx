@@ -19,7 +19,7 @@ import { lazyComponent } from './on-demand.js';
 import type { Placement } from './placement.js';
 import { useChart } from './use-chart.js';
 
-interface PlaneProps {
+interface TopologyDiagramProps {
   /** The components. The layout is computed again whenever the identity of this array changes. */
   readonly componentNames: readonly string[];
   readonly states: readonly ComponentReport[];
@@ -53,7 +53,7 @@ const isObserver = (name: string) => parseInstanceName(name)?.description.observ
 const isDrawnElsewhere = (key: string) => /load-balancer|^client\|dns/.test(key);
 
 /** Maintains the canvas with its links and flows. */
-function useDiagram(props: PlaneProps, layout: Layout | undefined, scale: number) {
+function useDiagram(props: TopologyDiagramProps, layout: Layout | undefined, scale: number) {
   const { componentNames, faults, onFlow, links, hiddenGroups, selected } = props;
   const canvas = useRef<HTMLCanvasElement>(null);
   const flowCanvas = useRef<FlowCanvas | undefined>(undefined);
@@ -82,14 +82,14 @@ function useDiagram(props: PlaneProps, layout: Layout | undefined, scale: number
     .filter(({ state }) => state !== 'running' && state !== 'starting')
     .map(({ name }) => name)
     .join();
-  const planned = useMemo(() => plannedLinks(componentNames), [componentNames]);
+  const plannedKeys = useMemo(() => plannedLinks(componentNames), [componentNames]);
   useEffect(() => {
     const brokenKeys = findBrokenLinks(faults, componentNames);
     const isDown = (name: string) => downNames.split(',').includes(name);
     // Monitoring components (observers) poll every component. Their links would clutter the diagram, so they
     // appear only when selected.
     const shouldDraw = ({ key, a, b }: LinkRate) =>
-      planned.has(key) ||
+      plannedKeys.has(key) ||
       [key, a, b].includes(selected) ||
       !(isObserver(a) || isObserver(b) || isDrawnElsewhere(key));
     const busyKeys = new Set(
@@ -97,17 +97,17 @@ function useDiagram(props: PlaneProps, layout: Layout | undefined, scale: number
         .filter((link) => link.perSecond > 0 && shouldDraw(link) && !isDown(link.a) && !isDown(link.b))
         .map(({ key }) => key),
     );
-    const drawnLinks = [...new Set([...busyKeys, ...planned])].map((key) => ({
+    const drawnLinks = [...new Set([...busyKeys, ...plannedKeys])].map((key) => ({
       key,
       style: brokenKeys.has(key) ? ('faulty' as const) : busyKeys.has(key) ? ('busy' as const) : ('quiet' as const),
     }));
     flowCanvas.current?.show(drawnLinks, { selected, hiddenGroups });
-  }, [links, selected, hiddenGroups, faults, planned, downNames]);
+  }, [links, selected, hiddenGroups, faults, plannedKeys, downNames]);
   return { canvas, drawing: flowCanvas };
 }
 
 /** The diagram: machines with their pods, a canvas with the links, and a button for each component. */
-export function Plane(props: PlaneProps) {
+export function TopologyDiagram(props: TopologyDiagramProps) {
   const { componentNames, states, members, placement, selected, select } = props;
   const frameRef = useRef<HTMLDivElement>(null);
   const size = useSize(frameRef);

@@ -9,7 +9,7 @@ import { ApiError } from '../../api.js';
 import { clusterNowMs } from '../../cluster-clock.js';
 import type { Chart } from '../../model/chart.js';
 import { bytesText } from '../../model/format.js';
-import { isBroken, type PodLink, podLinksOf, podProblemsOf } from '../../model/pod-traffic.js';
+import { isBroken, type PodLink, buildPodLinks, findPodProblems } from '../../model/pod-traffic.js';
 import { lastSeenMs } from '../../model/recent-connections.js';
 import { poll } from '../../objects/clock.js';
 import type { PodCell } from '../../objects/model/pods.js';
@@ -41,9 +41,9 @@ export function PodLinks(props: {
     () => activePodCuts(activeFaults.value, pods, createLabelMatcher),
     [activeFaults.value, pods],
   );
-  const links = useMemo(() => podLinksOf(flows, networkFaults, chart), [flows, networkFaults, chart]);
+  const links = useMemo(() => buildPodLinks(flows, networkFaults, chart), [flows, networkFaults, chart]);
   useEffect(() => {
-    const problems = podProblemsOf(flows, networkFaults, connectionFailures.peek().flatMap(unresponsivePodOf));
+    const problems = findPodProblems(flows, networkFaults, connectionFailures.peek().flatMap(unresponsivePodOf));
     // Assign only on a change, because each assignment re-renders all pods.
     if (JSON.stringify([...problems]) !== JSON.stringify([...podProblems.peek()]))
       podProblems.value = problems;

@@ -2,7 +2,7 @@ import './pods.css';
 import { partsOfPod } from '../../model/application.js';
 import type { Box } from '../../model/boxes.js';
 import { pluralize } from '../../model/format.js';
-import type { PodLook } from '../../model/machine-layout.js';
+import type { PodVariant } from '../../model/machine-layout.js';
 import type { PodCell } from '../../objects/model/pods.js';
 import { podLink } from '../../objects/places.js';
 import { boxStyle } from './box-style.js';
@@ -12,7 +12,7 @@ import { highlightClass } from './scene.js';
 /** A link to a pod, with the colour of its state. */
 export function Pod(props: {
   readonly pod: PodCell;
-  readonly variant: PodLook;
+  readonly variant: PodVariant;
   readonly box?: Box;
   /** The pod's node is NotReady, so the pod's state is unknown. */
   readonly isNodeNotReady: boolean;
@@ -25,8 +25,8 @@ export function Pod(props: {
   const statusText = tone === 'starting' && status === 'Running' ? 'Running, not ready' : status;
   const problem = tone === 'ready' || tone === 'starting' ? podProblems.value.get(pod.key) : undefined;
   const isUnconfirmed = props.isUnconfirmed === true && (tone === 'ready' || tone === 'starting');
-  const reported = isUnknown ? `${pod.node} is NotReady` : `${isUnconfirmed ? 'was ' : ''}${statusText}`;
-  const state = `${problem?.state ?? reported}${restarts > 0 ? `, ${pluralize(restarts, 'restart')}` : ''}`;
+  const reportedState = isUnknown ? `${pod.node} is NotReady` : `${isUnconfirmed ? 'was ' : ''}${statusText}`;
+  const state = `${problem?.state ?? reportedState}${restarts > 0 ? `, ${pluralize(restarts, 'restart')}` : ''}`;
   // Always show the name's suffix, which distinguishes the pods of a workload. Only the prefix is truncated.
   const nameSuffix = name.slice(name.lastIndexOf('-') + 1).slice(-6);
   return (

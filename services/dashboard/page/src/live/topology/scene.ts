@@ -8,10 +8,10 @@ import type { Scene } from '../../model/scene.js';
 export const scene = signal<Scene>({});
 
 /** The diagram part whose name the user is hovering over in a guide, or ''. It is highlighted too. */
-export const pointedPart = signal('');
+export const hoveredPart = signal('');
 
 /** Returns the CSS class for an element if any of its names in `parts` is highlighted, or else ''. */
 export function highlightClass(parts: readonly string[]): string {
-  const highlightedParts = [pointedPart.value, ...(scene.value.highlight ?? [])];
+  const highlightedParts = [hoveredPart.value, ...(scene.value.highlight ?? [])];
   return parts.some((part) => highlightedParts.includes(part)) ? 'highlighted' : '';
 }

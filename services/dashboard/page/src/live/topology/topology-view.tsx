@@ -16,16 +16,16 @@ import { isPhone } from '../../ui/phone.js';
 import { activeFaults, subscribeToChaos } from '../chaos/chaos.js';
 import { connections } from '../connections.js';
 import { components, onFlow } from '../live.js';
-import { raftChanges, raftHistory } from '../raft/history.js';
+import { raftChangeCount, raftHistory } from '../raft/history.js';
 import { ActivityStrip } from './happenings-strip.js';
 import { lazyComponent } from './on-demand.js';
 import { type Placement, usePlacement } from './placement.js';
-import { Plane } from './plane.js';
+import { TopologyDiagram } from './plane.js';
 import { Pod } from './pod.js';
 import { animatePodMoves } from './pod-flights.js';
 import { scene } from './scene.js';
 
-const ratesMs = 500;
+const ratesRefreshMs = 500;
 /** Each new pod has no node for a moment. Pods are shown as waiting only after this time. */
 const unscheduledMs = 1_000;
 const unscheduledMax = 5;
@@ -58,7 +58,7 @@ export default function TopologyView() {
   const joinedNames = useComputed(() => components.value.map(({ name }) => name).join()).value;
   const componentNames = useMemo(() => (joinedNames === '' ? [] : joinedNames.split(',')), [joinedNames]);
   const links = useLinks(componentNames);
-  const members = useMemo(() => raftHistory.membersAt(Number.POSITIVE_INFINITY), [raftChanges.value]);
+  const members = useMemo(() => raftHistory.membersAt(Number.POSITIVE_INFINITY), [raftChangeCount.value]);
   const { query } = route.value;
   const guideParts = scene.value.show;
   const show = guideParts ?? (query.get('show') === 'application' ? applicationParts : undefined);
@@ -93,7 +93,7 @@ export default function TopologyView() {
             toggle={(group) => (hiddenGroups.value = toggled(hiddenGroups.value, group))}
           />
         </CollapsibleFilters>
-        <Problems error={placement.error} />
+        <ProblemBadges error={placement.error} />
       </header>
       {isPhone.value && !show ? <NodeSummary placement={placement} /> : null}
       <div class="topology-body">
@@ -105,7 +105,7 @@ export default function TopologyView() {
           ) : guideParts?.join() === 'etcd-raft' ? (
             <ElectionDiagram selected={selected} select={select} showsMessages={!hiddenGroups.value.has('raft')} />
           ) : (
-            <Plane
+            <TopologyDiagram
               componentNames={componentNames}
               states={components.value}
               members={members}
@@ -142,23 +142,23 @@ function useLinks(componentNames: readonly string[]): readonly LinkRate[] {
   useEffect(() => {
     const timer = setInterval(() => {
       measuredLinks.value = rates.list(clusterNowMs());
-    }, ratesMs);
+    }, ratesRefreshMs);
     return () => clearInterval(timer);
   }, []);
-  const planned = useMemo(() => plannedLinks(componentNames), [componentNames]);
+  const plannedKeys = useMemo(() => plannedLinks(componentNames), [componentNames]);
   return useMemo(() => {
     // Leave out the dashboard's own server and the messages that it receives.
     const drawnNames = new Set([clientName, ...componentNames]);
     const used = measuredLinks.value.filter(({ a, b }) => drawnNames.has(a) && drawnNames.has(b));
     const usedKeys = new Set(used.map(({ key }) => key));
-    const unused = [...planned]
+    const unused = [...plannedKeys]
       .filter((key) => !usedKeys.has(key))
       .map((key) => {
         const [a = '', b = ''] = key.split('|');
         return { key, a, b, perSecond: 0, bytesPerSecond: 0 };
       });
     return [...used, ...unused];
-  }, [measuredLinks.value, planned]);
+  }, [measuredLinks.value, plannedKeys]);
 }
 
 function Unscheduled({ pods }: { readonly pods: Placement['unscheduled'] }) {
@@ -219,7 +219,7 @@ function toggled(set: ReadonlySet<MessageGroup>, group: MessageGroup): ReadonlyS
 }
 
 /** Shows the active faults, and a warning if nodes and pods cannot be watched. */
-function Problems({ error }: { readonly error: string }) {
+function ProblemBadges({ error }: { readonly error: string }) {
   const faults = activeFaults.value;
   return (
     <span class="topology-troubles">

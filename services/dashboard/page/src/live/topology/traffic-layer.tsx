@@ -1,5 +1,5 @@
 import './connections.css';
-import { type Connection, remarkOn, resultOf } from '@kubelab/telemetry/connections';
+import { type Connection, explainConnection, resultOf } from '@kubelab/telemetry/connections';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
 import { clusterNowMs } from '../../cluster-clock.js';
 import type { Chart } from '../../model/chart.js';
@@ -30,8 +30,8 @@ export function TrafficLayer(props: {
   useEffect(() => {
     if (dotLayerRef.current === null) return;
     const dots = new ConnectionDots(dotLayerRef.current, (connection) => latestProps.current.open(connection));
-    const stop = newConnections.subscribe((reported) => {
-      const visibleConnections = reported.filter(connectionFilterFor(latestProps.current.selected));
+    const stop = newConnections.subscribe((reportedConnections) => {
+      const visibleConnections = reportedConnections.filter(connectionFilterFor(latestProps.current.selected));
       dots.add(
         visibleConnections.filter((connection) => clusterNowMs() - lastSeenMs(connection) < markVisibleMs),
         latestProps.current.ways,
@@ -82,8 +82,8 @@ export function TrafficLayer(props: {
           key={key}
           class="failure-mark"
           style={{ left: `${x}px`, top: `${y}px` }}
-          title={remarkOn(connection)}
-          aria-label={`Failure: ${remarkOn(connection)}`}
+          title={explainConnection(connection)}
+          aria-label={`Failure: ${explainConnection(connection)}`}
           onClick={() => openConnection(connection)}
         >
           ✕

@@ -11,7 +11,7 @@ import { queryHistory } from '../../past.js';
 import { session } from '../../session.js';
 
 const pollMs = 1_000;
-const recentMs = 3_600_000;
+const lookbackMs = 3_600_000;
 const changesPerPollMax = 200;
 const entriesMax = 30;
 
@@ -26,7 +26,7 @@ export function useUserChanges(): readonly ActivityEntry[] {
     let query: ChangeQuery = {
       byPeople: true,
       without: ['events', 'leases.coordination.k8s.io'],
-      sinceMs: Math.round(clusterNowMs() - recentMs),
+      sinceMs: Math.round(clusterNowMs() - lookbackMs),
       limit: changesPerPollMax,
     };
     return poll(async () => {

@@ -90,14 +90,14 @@ function Bar({
   readonly startMs: number;
   readonly axisMs: number;
 }) {
-  const percent = (ms: number) => `${(100 * ms) / axisMs}%`;
+  const toPercent = (ms: number) => `${(100 * ms) / axisMs}%`;
   return (
     <>
       <span
         class={`tree-bar swatch-${spanGroupOf(span)} ${span.error === '' ? '' : 'tree-bad'}`}
-        style={{ left: percent(span.startMs - startMs), width: percent(span.endMs - span.startMs) }}
+        style={{ left: toPercent(span.startMs - startMs), width: toPercent(span.endMs - span.startMs) }}
       />
-      <span class="tree-took number" style={{ left: percent(span.endMs - startMs) }}>
+      <span class="tree-took number" style={{ left: toPercent(span.endMs - startMs) }}>
         {durationText(span.endMs - span.startMs)}
       </span>
     </>

@@ -35,9 +35,9 @@ export function SequenceDiagram(props: {
 }) {
   const { nodes, startMs, selectedSpan, selectSpan } = props;
   const frameRef = useRef<HTMLDivElement>(null);
-  const room = useSize(frameRef).width - timeWidth;
+  const availableWidth = useSize(frameRef).width - timeWidth;
   const { lanes, arrows } = sequenceOf(nodes);
-  const laneWidth = Math.min(laneWidthMax, Math.max(laneWidthMin, room / lanes.length));
+  const laneWidth = Math.min(laneWidthMax, Math.max(laneWidthMin, availableWidth / lanes.length));
   const x = (name: string) => timeWidth + (lanes.indexOf(name) + 0.5) * laneWidth;
   const rows = layOutRows(arrows.slice(0, arrowsMax));
   const [width, height] = [timeWidth + lanes.length * laneWidth, (rows.at(-1)?.y ?? 0) + 20];
@@ -80,7 +80,7 @@ export function SequenceDiagram(props: {
                   {from} to {to}:{' '}
                 </span>
                 {span.name}{' '}
-                <DurationLabel span={span} room={from === to ? laneWidth : Math.abs(x(to) - x(from))} />
+                <DurationLabel span={span} availableWidth={from === to ? laneWidth : Math.abs(x(to) - x(from))} />
               </button>
             </li>
           ))}
@@ -96,9 +96,9 @@ export function SequenceDiagram(props: {
 /**
  * Shows the duration, unless the name fills the available space. The tooltip always includes the duration.
  */
-function DurationLabel({ span, room }: { readonly span: SpanRecord; readonly room: number }) {
+function DurationLabel({ span, availableWidth }: { readonly span: SpanRecord; readonly availableWidth: number }) {
   const text = durationText(span.endMs - span.startMs);
-  return (span.name.length + text.length) * letterWidth > room ? null : <span class="muted">{text}</span>;
+  return (span.name.length + text.length) * letterWidth > availableWidth ? null : <span class="muted">{text}</span>;
 }
 
 function layOutRows(arrows: readonly SequenceArrow[]): Row[] {

@@ -60,7 +60,7 @@ export function toSearchPattern(text: string): string {
 }
 
 /** The reverse of `toSearchPattern`. Returns undefined for other regular expressions. */
-export function plainTextOf(grep = ''): string | undefined {
+export function fromSearchPattern(grep = ''): string | undefined {
   const text = grep.slice(ignoreCaseFlag.length).replace(/\\(.)/gs, '$1');
   return toSearchPattern(text) === grep ? text : undefined;
 }

@@ -3,7 +3,7 @@ import { linesMax } from '../../objects/model/log-lines.js';
 import { targetBucketCount, type LogHistogram, addToHistogram } from './counts.js';
 import { LogRows } from './rows.js';
 
-const pageLines = 1_000;
+const linesPerPage = 1_000;
 /** Without `sinceMs`, the histogram goes back this far, or to the first line of the view. */
 const defaultHistogramSpanMs = 3_600_000;
 
@@ -14,7 +14,7 @@ const defaultHistogramSpanMs = 3_600_000;
 export class LogReader {
   readonly #queryLogs: (query: LogQuery) => Promise<LogResponse>;
   readonly #filter: LogFilter;
-  #position = '';
+  #followCursor = '';
   #countedUntilMs = 0;
   /** Undefined until the first response. */
   log: LogRows | undefined;
@@ -26,9 +26,9 @@ export class LogReader {
   }
 
   async readFirst(): Promise<void> {
-    const response = await this.#queryLogs({ limit: pageLines });
+    const response = await this.#queryLogs({ limit: linesPerPage });
     this.log = new LogRows(linesMax, response);
-    this.#position = response.position;
+    this.#followCursor = response.position;
   }
 
   /** Loads the histogram. This scans the whole time range, so call it only once, after `readFirst`. */
@@ -54,8 +54,8 @@ export class LogReader {
 
   /** Returns whether there are new rows. */
   async readNewer(): Promise<boolean> {
-    const response = await this.#queryLogs({ after: this.#position, limit: linesMax });
-    this.#position = response.position;
+    const response = await this.#queryLogs({ after: this.#followCursor, limit: linesMax });
+    this.#followCursor = response.position;
     const timesMs = response.lines
       .map(({ timeMs }) => timeMs)
       .filter((timeMs) => timeMs > this.#countedUntilMs);
@@ -67,7 +67,7 @@ export class LogReader {
   async readOlder(): Promise<void> {
     const before = this.log?.olderCursor;
     if (before === undefined) return;
-    const response = await this.#queryLogs({ before, limit: pageLines });
+    const response = await this.#queryLogs({ before, limit: linesPerPage });
     // Discard the page if new lines evicted the oldest rows during the request, because it would no longer be
     // adjacent to them.
     if (this.log?.olderCursor === before) this.log.addOlder(response);

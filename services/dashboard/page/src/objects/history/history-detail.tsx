@@ -35,8 +35,8 @@ async function stateAt(
 ): Promise<ObjectState | undefined> {
   if (revision === 0) return {};
   const body = { group, resource, namespace, name, revision };
-  const recorded = await queryHistory<ObjectAtRevision>('object', body, signal);
-  if (isExact ? recorded.modRevision === revision : recorded.change !== undefined) return recorded;
+  const historyState = await queryHistory<ObjectAtRevision>('object', body, signal);
+  if (isExact ? historyState.modRevision === revision : historyState.change !== undefined) return historyState;
   try {
     const stored = await requestJson<ObjectState>('/dashboard/history/object', { method: 'POST', body, signal });
     return isExact && stored.modRevision !== revision ? undefined : stored;
@@ -73,12 +73,12 @@ function useStatePair(key: string, loadStates: (signal: AbortSignal) => Promise<
 
 /** Shows the difference between a revision and the previous one, or the whole object at that revision. */
 export function ChangeDetail({ change }: { readonly change: Change }) {
-  const { revision, previous, type, kind, namespace, name, user, verb, subresource, timeMs } = change;
+  const { revision, previous: previousRevision, type, kind, namespace, name, user, verb, subresource, timeMs } = change;
   const [whole, setWhole] = useState(false);
   const { pair, error } = useStatePair(`${changeKey(change)} ${revision}`, (signal) => [
     stateAt(
       change,
-      { revision: previous ?? (type === 'created' ? 0 : revision - 1), isExact: previous !== undefined },
+      { revision: previousRevision ?? (type === 'created' ? 0 : revision - 1), isExact: previousRevision !== undefined },
       signal,
     ),
     stateAt(change, { revision, isExact: true }, signal),
@@ -120,7 +120,7 @@ export function ChangeDetail({ change }: { readonly change: Change }) {
           These keys changed, but their values are not stored: {change.changedKeys.join(', ')}
         </p>
       ) : null}
-      {pair === undefined ? null : <PairText pair={pair} whole={whole} />}
+      {pair === undefined ? null : <StateDiff pair={pair} whole={whole} />}
     </section>
   );
 }
@@ -131,7 +131,7 @@ const typeTones: Readonly<Record<Change['type'], string>> = {
   deleted: 'badge-bad',
 };
 
-function PairText({ pair: { before, after }, whole }: { readonly pair: StatePair; readonly whole: boolean }) {
+function StateDiff({ pair: { before, after }, whole }: { readonly pair: StatePair; readonly whole: boolean }) {
   if (!whole && before !== undefined && after !== undefined)
     return <DiffText before={formatObjectYaml(before.object, false)} after={formatObjectYaml(after.object, false)} />;
   const shownObject = after?.object ?? before?.object;
@@ -227,5 +227,5 @@ function ObjectComparison(props: {
   );
   if (error !== undefined) return <ErrorNotice error={error} subject="The object" />;
   if (pair === undefined) return <Spinner subject="the object" />;
-  return <PairText pair={pair} whole={false} />;
+  return <StateDiff pair={pair} whole={false} />;
 }

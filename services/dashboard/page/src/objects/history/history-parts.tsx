@@ -17,12 +17,12 @@ export function Slider(props: {
   readonly index: number;
   readonly isLive: boolean;
   /** The revision with which the selected revision is compared. */
-  readonly pinned: number | undefined;
+  readonly pinnedRevision: number | undefined;
   readonly onMove: (index: number) => void;
   readonly onPin: () => void;
   readonly onGoLive: () => void;
 }) {
-  const { changes, index, isLive, pinned, onMove } = props;
+  const { changes, index, isLive, pinnedRevision, onMove } = props;
   const change = changes[index];
   const lastIndex = changes.length - 1;
   return (
@@ -60,18 +60,18 @@ export function Slider(props: {
           change {index + 1} of {changes.length}
         </span>
         <span class="spacer" />
-        {pinned === undefined ? null : (
+        {pinnedRevision === undefined ? null : (
           <span class="muted">
-            compared with revision <span class="number">{pinned}</span>
+            compared with revision <span class="number">{pinnedRevision}</span>
           </span>
         )}
         <button
           type="button"
           class="button button-small"
-          aria-pressed={pinned !== undefined}
+          aria-pressed={pinnedRevision !== undefined}
           onClick={props.onPin}
         >
-          {pinned === undefined ? 'Compare from here' : 'Stop comparing'}
+          {pinnedRevision === undefined ? 'Compare from here' : 'Stop comparing'}
         </button>
         <button type="button" class="button button-small" disabled={isLive} onClick={props.onGoLive}>
           {isLive ? 'Live' : 'Back to now'}

@@ -95,8 +95,8 @@ function storedGroup({ group }: { readonly group: string }): string {
 function ChangeBrowser({ scope }: { readonly scope: ChangeQuery }) {
   const { page, error } = useChanges(scope);
   const { query } = route.value;
-  const requested = Number(query.get('at') ?? 0);
-  const pinned = Number(query.get('from') ?? 0);
+  const requestedRevision = Number(query.get('at') ?? 0);
+  const pinnedRevision = Number(query.get('from') ?? 0);
   if (error !== undefined && page === undefined) return <ErrorNotice error={error} subject="The history" />;
   if (page === undefined) return <Spinner subject="the changes" />;
   const changes = searchChanges(page.changes, query.get('q') ?? '');
@@ -107,7 +107,7 @@ function ChangeBrowser({ scope }: { readonly scope: ChangeQuery }) {
       {error === undefined ? null : <FeedBanner state={{ kind: 'broken', error }} />}
     </>
   );
-  const index = requested === 0 ? changes.length - 1 : indexAt(changes, requested);
+  const index = requestedRevision === 0 ? changes.length - 1 : indexAt(changes, requestedRevision);
   const change = changes[index];
   if (change === undefined)
     return (
@@ -119,32 +119,32 @@ function ChangeBrowser({ scope }: { readonly scope: ChangeQuery }) {
       </>
     );
   const selectChange = (to: number) => {
-    const revisionOf = changes[to]?.revision;
-    setQuery({ at: to === changes.length - 1 || revisionOf === undefined ? '' : String(revisionOf) });
+    const revision = changes[to]?.revision;
+    setQuery({ at: to === changes.length - 1 || revision === undefined ? '' : String(revision) });
   };
   return (
     <>
       {coverage}
-      {requested !== 0 && requested < change.revision ? (
+      {requestedRevision !== 0 && requestedRevision < change.revision ? (
         <p class="o-banner" role="status">
-          Revision {requested} is older than the listed changes. The oldest listed change is shown.
+          Revision {requestedRevision} is older than the listed changes. The oldest listed change is shown.
         </p>
       ) : null}
       <Slider
         changes={changes}
         index={index}
-        isLive={requested === 0 && isOpenEnded}
-        pinned={pinned || undefined}
+        isLive={requestedRevision === 0 && isOpenEnded}
+        pinnedRevision={pinnedRevision || undefined}
         onMove={selectChange}
         onGoLive={() => setQuery({ at: '', until: '' })}
-        onPin={() => setQuery({ from: pinned === 0 ? String(change.revision) : '' })}
+        onPin={() => setQuery({ from: pinnedRevision === 0 ? String(change.revision) : '' })}
       />
       <div class="o-travel">
         <ChangeTable changes={changes} index={index} onMove={selectChange} />
-        {pinned === 0 ? (
+        {pinnedRevision === 0 ? (
           <ChangeDetail key={`${change.revision}${change.name}`} change={change} />
         ) : (
-          <RevisionComparison from={pinned} to={change.revision} scope={scope} />
+          <RevisionComparison from={pinnedRevision} to={change.revision} scope={scope} />
         )}
       </div>
     </>

@@ -38,8 +38,8 @@ export function parseDiscovery(document: unknown): Kind[] {
 }
 
 function parseKind(group: string, version: string, resource: Record<string, unknown>): Kind | undefined {
-  const response = isObject(resource.responseKind) ? resource.responseKind : {};
-  const kind = textOf(response.kind);
+  const responseKind = isObject(resource.responseKind) ? resource.responseKind : {};
+  const kind = textOf(responseKind.kind);
   const verbs = asStrings(resource.verbs);
   if (kind === '' || !verbs.includes('list') || !verbs.includes('get')) return undefined;
   return {
@@ -126,7 +126,7 @@ export function commonKinds(kinds: readonly Kind[]): Kind[] {
  */
 export function searchKinds(kinds: readonly Kind[], text: string): Kind[] {
   const query = text.trim().toLowerCase();
-  const rank = (kind: Kind): number => {
+  const rankOf = (kind: Kind): number => {
     const key = kindKey(kind);
     if (query === '') {
       const index = commonKindKeys.indexOf(key);
@@ -139,7 +139,7 @@ export function searchKinds(kinds: readonly Kind[], text: string): Kind[] {
     return Number.POSITIVE_INFINITY;
   };
   return kinds
-    .map((kind) => ({ kind, rank: rank(kind), key: kindKey(kind) }))
+    .map((kind) => ({ kind, rank: rankOf(kind), key: kindKey(kind) }))
     .filter((ranked) => ranked.rank !== Number.POSITIVE_INFINITY)
     .sort((a, b) => a.rank - b.rank || (a.key < b.key ? -1 : 1))
     .map((ranked) => ranked.kind);

@@ -27,7 +27,7 @@ export function diffLines(before: string, after: string): DiffLine[] {
   const lines: DiffLine[] = [];
   let indexA = 0;
   let indexB = 0;
-  const push = (kind: DiffLine['kind']) => {
+  const appendLine = (kind: DiffLine['kind']) => {
     const text = (kind === 'added' ? b[indexB] : a[indexA]) ?? '';
     const isInA = kind !== 'added';
     const isInB = kind !== 'removed';
@@ -35,9 +35,9 @@ export function diffLines(before: string, after: string): DiffLine[] {
     if (isInB) indexB += 1;
     lines.push({ kind, text, before: isInA ? indexA : undefined, after: isInB ? indexB : undefined });
   };
-  for (let line = 0; line < commonPrefix; line += 1) push('same');
-  for (const kind of middleEdits) push(kind);
-  for (let line = 0; line < tail; line += 1) push('same');
+  for (let line = 0; line < commonPrefix; line += 1) appendLine('same');
+  for (const kind of middleEdits) appendLine(kind);
+  for (let line = 0; line < tail; line += 1) appendLine('same');
   return lines;
 }
 
@@ -48,13 +48,13 @@ function linesOf(text: string): string[] {
 }
 
 /** How far a path with `d` edits gets in `a`, for each diagonal k = x - y from -d to d. */
-interface Reach {
+interface Frontier {
   readonly d: number;
   readonly furthestX: Int32Array;
 }
 
 /** Returns -1 if no path has reached diagonal `k` yet. */
-function reachOn({ d, furthestX }: Reach, k: number): number {
+function furthestXOn({ d, furthestX }: Frontier, k: number): number {
   return furthestX[k + d] ?? -1;
 }
 
@@ -66,13 +66,13 @@ function findShortestEdit(a: readonly string[], b: readonly string[]): DiffLine[
   ];
   if (a.length === 0 || b.length === 0) return replaceAll();
   const roundsMax = Math.min(a.length + b.length, editsMax);
-  const rounds: Reach[] = [];
-  let previousFrontier: Reach = { d: 1, furthestX: Int32Array.from([-1, -1, 0]) };
+  const rounds: Frontier[] = [];
+  let previousFrontier: Frontier = { d: 1, furthestX: Int32Array.from([-1, -1, 0]) };
   for (let d = 0; d <= roundsMax; d += 1) {
     const furthestX = new Int32Array(2 * d + 1).fill(-1);
     rounds.push(previousFrontier);
     for (let k = -d; k <= d; k += 2) {
-      let x = isDown(previousFrontier, k, d) ? reachOn(previousFrontier, k + 1) : reachOn(previousFrontier, k - 1) + 1;
+      let x = isDown(previousFrontier, k, d) ? furthestXOn(previousFrontier, k + 1) : furthestXOn(previousFrontier, k - 1) + 1;
       while (x < a.length && x - k < b.length && a[x] === b[x - k]) x += 1;
       furthestX[k + d] = x;
       if (x >= a.length && x - k >= b.length) return backtrack(rounds, a.length, b.length);
@@ -86,12 +86,12 @@ function findShortestEdit(a: readonly string[], b: readonly string[]): DiffLine[
  * Whether the path goes down (a line was added), which is the case if that leads further or on the lowest
  * diagonal. Otherwise it goes right (a line was removed).
  */
-function isDown(previousFrontier: Reach, k: number, d: number): boolean {
-  return k === -d || (k !== d && reachOn(previousFrontier, k - 1) < reachOn(previousFrontier, k + 1));
+function isDown(previousFrontier: Frontier, k: number, d: number): boolean {
+  return k === -d || (k !== d && furthestXOn(previousFrontier, k - 1) < furthestXOn(previousFrontier, k + 1));
 }
 
 /** `rounds[d]` is the state at the beginning of round d. */
-function backtrack(rounds: readonly Reach[], aLength: number, bLength: number): DiffLine['kind'][] {
+function backtrack(rounds: readonly Frontier[], aLength: number, bLength: number): DiffLine['kind'][] {
   const kinds: DiffLine['kind'][] = [];
   let x = aLength;
   let y = bLength;
@@ -99,7 +99,7 @@ function backtrack(rounds: readonly Reach[], aLength: number, bLength: number): 
     if (d === 0) break;
     const isAddition = isDown(previousFrontier, x - y, d);
     const diagonal = x - y + (isAddition ? 1 : -1);
-    const startX = reachOn(previousFrontier, diagonal);
+    const startX = furthestXOn(previousFrontier, diagonal);
     for (const edgeX = isAddition ? startX : startX + 1; x > edgeX; x -= 1) kinds.push('same');
     kinds.push(isAddition ? 'added' : 'removed');
     x = startX;

@@ -27,7 +27,7 @@ export class LogLines {
   #totalCount = 0;
   #latestTimestamp = { time: '', lines: 0 };
   /** The number of lines with the latest timestamp that the new stream will repeat. */
-  #repeated = 0;
+  #repeatsToSkip = 0;
 
   constructor(capacity: number, showTimes: boolean) {
     this.#capacity = capacity;
@@ -57,7 +57,7 @@ export class LogLines {
    */
   beginStream(): void {
     this.#partialLine = '';
-    this.#repeated = this.#latestTimestamp.lines;
+    this.#repeatsToSkip = this.#latestTimestamp.lines;
   }
 
   push(chunk: string): void {
@@ -104,9 +104,9 @@ export class LogLines {
   }
 
   #consumeRepeat(time: string): boolean {
-    if (this.#repeated === 0) return false;
-    if (time > this.#latestTimestamp.time) this.#repeated = 0;
-    else if (time === this.#latestTimestamp.time) this.#repeated -= 1;
+    if (this.#repeatsToSkip === 0) return false;
+    if (time > this.#latestTimestamp.time) this.#repeatsToSkip = 0;
+    else if (time === this.#latestTimestamp.time) this.#repeatsToSkip -= 1;
     return time <= this.#latestTimestamp.time;
   }
 }

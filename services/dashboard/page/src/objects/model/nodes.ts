@@ -103,12 +103,12 @@ export function computeNodeLoads(
   }
   return nodes.map((node) => {
     const nodePods = podsByNode.get(node.name) ?? [];
-    const requesting = nodePods.filter(({ tone, status }) => tone !== 'done' && status !== 'Evicted');
+    const activePods = nodePods.filter(({ tone, status }) => tone !== 'done' && status !== 'Evicted');
     return {
       node,
       pods: nodePods,
-      requests: requesting.reduce((sum, pod) => addAmounts(sum, pod.requests), zeroAmounts),
-      limits: requesting.reduce((sum, pod) => addAmounts(sum, pod.limits), zeroAmounts),
+      requests: activePods.reduce((sum, pod) => addAmounts(sum, pod.requests), zeroAmounts),
+      limits: activePods.reduce((sum, pod) => addAmounts(sum, pod.limits), zeroAmounts),
       used: used.get(node.name),
     };
   });

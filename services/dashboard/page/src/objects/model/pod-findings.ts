@@ -72,12 +72,12 @@ function podFindings(pod: Pod): Finding[] {
 function containerFindings({ name, state, lastState, restartCount, ready }: ContainerStatus): Finding[] {
   const { waiting, terminated } = state ?? {};
   const lastExit = terminated ?? lastState?.terminated;
-  const restarts = restartCount === 1 ? 'once' : `${restartCount} times`;
+  const restartsText = restartCount === 1 ? 'once' : `${restartCount} times`;
   const sentences = [
     lastExit === undefined
       ? ''
       : `Container ${name} exited with ${exitText(lastExit)}: ${lastExit.reason ?? 'no reason given'}.`,
-    restartCount === 0 ? '' : `It was restarted ${restarts}.`,
+    restartCount === 0 ? '' : `It was restarted ${restartsText}.`,
   ];
   const lines = [sentences.join(' ').trim(), lastExit?.message?.trim() ?? '', waiting?.message ?? ''];
   const details = { text: lines.filter((line) => line !== '').join('\n'), container: name };

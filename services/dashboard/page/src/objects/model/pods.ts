@@ -41,7 +41,7 @@ export interface Amounts {
 
 export const zeroAmounts: Amounts = { cpu: 0, memoryBytes: 0 };
 
-export function podCell(pod: Pod, status: string): PodCell {
+export function toPodCell(pod: Pod, status: string): PodCell {
   const { metadata, spec } = pod;
   const statuses = pod.status?.containerStatuses ?? [];
   const namespace = metadata.namespace ?? '';

@@ -62,7 +62,7 @@ function parseColumn(value: Record<string, unknown>): Column {
   };
 }
 
-export function rowOf({ cells, object }: RawRow): Row {
+export function parseRow({ cells, object }: RawRow): Row {
   const metadata = isObject(object.metadata) ? object.metadata : {};
   const namespace = stringOrEmpty(metadata.namespace);
   const name = stringOrEmpty(metadata.name);

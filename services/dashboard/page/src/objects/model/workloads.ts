@@ -168,30 +168,30 @@ export interface Progress {
 /** Returns the progress of a rollout, with the same checks in the same order as `kubectl rollout status`. */
 export function progressOf(workload: Workload): Progress {
   const { kind, desired, updated, available, ready, total, observed, paused, trouble } = workload;
-  const progress = (state: ProgressState, done: number, text: string): Progress => ({
+  const makeProgress = (state: ProgressState, done: number, text: string): Progress => ({
     state,
     text,
     done: Math.min(done, desired),
     total: desired,
   });
-  if (kind === 'Job') return jobProgress(workload, progress);
-  if (trouble !== '') return progress('stalled', available, trouble);
-  if (!observed) return progress('progressing', 0, 'The controller has not seen the change yet');
+  if (kind === 'Job') return jobProgress(workload, makeProgress);
+  if (trouble !== '') return makeProgress('stalled', available, trouble);
+  if (!observed) return makeProgress('progressing', 0, 'The controller has not seen the change yet');
   if (paused)
-    return progress('paused', available, 'Paused: template changes are applied when the rollout resumes');
+    return makeProgress('paused', available, 'Paused: template changes are applied when the rollout resumes');
   if (workload.onDelete) {
     const text = 'Pods get the new template when they are deleted (OnDelete)';
-    return progress(available >= desired ? 'complete' : 'progressing', available, text);
+    return makeProgress(available >= desired ? 'complete' : 'progressing', available, text);
   }
   const podsToUpdate = Math.max(0, desired - workload.partition);
   if (updated < podsToUpdate)
-    return progress('progressing', updated, `${updated} of ${podsToUpdate} pods have the new template`);
+    return makeProgress('progressing', updated, `${updated} of ${podsToUpdate} pods have the new template`);
   if (kind === 'Deployment' && total > updated)
-    return progress('progressing', available, oldPodsText(total - updated));
+    return makeProgress('progressing', available, oldPodsText(total - updated));
   const up = kind === 'StatefulSet' ? ready : available;
-  if (up < desired) return progress('progressing', up, `${up} of ${desired} new pods are available`);
-  if (desired === 0) return progress('complete', 0, 'Scaled to 0');
-  return progress('complete', desired, `${desired} of ${desired} pods are up to date and available`);
+  if (up < desired) return makeProgress('progressing', up, `${up} of ${desired} new pods are available`);
+  if (desired === 0) return makeProgress('complete', 0, 'Scaled to 0');
+  return makeProgress('complete', desired, `${desired} of ${desired} pods are up to date and available`);
 }
 
 /** A Job that has completed or failed never runs again, so it cannot be suspended. */
@@ -205,13 +205,13 @@ function oldPodsText(count: number): string {
 
 function jobProgress(
   { complete, trouble, desired, available, total, failed, paused }: Workload,
-  progress: (state: ProgressState, done: number, text: string) => Progress,
+  makeProgress: (state: ProgressState, done: number, text: string) => Progress,
 ): Progress {
-  if (complete) return progress('complete', desired, `${pluralize(available, 'pod')} succeeded`);
-  if (trouble !== '') return progress('stalled', available, trouble);
-  if (paused) return progress('paused', available, 'Suspended');
+  if (complete) return makeProgress('complete', desired, `${pluralize(available, 'pod')} succeeded`);
+  if (trouble !== '') return makeProgress('stalled', available, trouble);
+  if (paused) return makeProgress('paused', available, 'Suspended');
   const failuresText = failed === 0 ? '' : `, ${failed} failed`;
-  return progress(
+  return makeProgress(
     'progressing',
     available,
     `${available} of ${desired} succeeded, ${total} running${failuresText}`,
@@ -264,7 +264,7 @@ export interface RevisionGroup {
  * Groups a workload's pods by revision. A Deployment has a group for its newest ReplicaSet and for each
  * ReplicaSet with actual or desired pods. Other kinds have a group per revision label.
  */
-export function revisionGroups(
+export function groupByRevision(
   workload: Workload,
   replicaSets: readonly ReplicaSetCard[],
   podsByOwner: ReadonlyMap<string, readonly PodCell[]>,

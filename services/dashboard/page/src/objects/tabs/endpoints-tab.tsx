@@ -37,7 +37,7 @@ export function EndpointsTab({ namespace, name }: { readonly namespace: string; 
     rows.filter(({ state }) => state === 'ready'),
     rows.filter(({ state }) => state !== 'ready'),
   ];
-  const reached = connections.value
+  const connectedEndpoints = connections.value
     .filter((connection) => connection.service === `${namespace}/${name}`)
     .map((connection) => lastHop(connection).attempts.find(({ result }) => result === 'connected')?.name);
   return (
@@ -62,9 +62,9 @@ export function EndpointsTab({ namespace, name }: { readonly namespace: string; 
                 {address}
                 {node === undefined ? '' : ` on ${node}`}
               </span>
-              {reached.length === 0 ? null : (
+              {connectedEndpoints.length === 0 ? null : (
                 <span class="muted number" title="This endpoint's share of recent connections">
-                  got {reached.filter((candidate) => candidate === endpointName).length} of {reached.length}
+                  got {connectedEndpoints.filter((candidate) => candidate === endpointName).length} of {connectedEndpoints.length}
                 </span>
               )}
             </li>

@@ -42,24 +42,24 @@ export function useEvents(object: JsonObject) {
 export function EventsTab({ object }: { readonly object: JsonObject }) {
   const { state, lines: liveEvents } = useEvents(object);
   const metadata = isObject(object.metadata) ? object.metadata : {};
-  const recorded = useRecordedEvents(String(metadata.uid), metadata.namespace, liveEvents.length);
+  const recordedEvents = useRecordedEvents(String(metadata.uid), metadata.namespace, liveEvents.length);
   if (state === undefined || state.kind === 'loading') return <Spinner subject="events" />;
   const liveKeys = new Set(liveEvents.map(({ key }) => key));
   // An Event that the API does not list counts as expired only if the list is up to date.
   const isExpired = state.kind === 'live';
-  const historyOnlyEvents = recorded.lines.flatMap((line) => (liveKeys.has(line.key) ? [] : [{ ...line, isExpired }]));
+  const historyOnlyEvents = recordedEvents.lines.flatMap((line) => (liveKeys.has(line.key) ? [] : [{ ...line, isExpired }]));
   const lines = [...liveEvents, ...historyOnlyEvents].sort((a, b) => b.lastMs - a.lastMs);
   if (state.kind === 'broken' && lines.length === 0) return <ErrorNotice error={state.error} subject="Events" />;
   if (lines.length === 0)
     return (
       <Notice title="There are no Events">
-        Controllers create Events when they act or fail. {recorded.note}
+        Controllers create Events when they act or fail. {recordedEvents.note}
       </Notice>
     );
   return (
     <>
       <FeedBanner state={state} />
-      {recorded.note === '' ? null : <p class="o-note">{recorded.note}</p>}
+      {recordedEvents.note === '' ? null : <p class="o-note">{recordedEvents.note}</p>}
       <EventsTable lines={lines} />
     </>
   );
@@ -106,7 +106,7 @@ export function EventsTable({ lines }: { readonly lines: readonly EventLine[] })
  * an Event may have expired.
  */
 function useRecordedEvents(uid: string, namespace: unknown, liveCount: number) {
-  const [recorded, setRecorded] = useState<{ lines: readonly EventLine[]; note: string }>({
+  const [recordedEvents, setRecorded] = useState<{ lines: readonly EventLine[]; note: string }>({
     lines: [],
     note: '',
   });
@@ -126,7 +126,7 @@ function useRecordedEvents(uid: string, namespace: unknown, liveCount: number) {
     );
     return () => unmounted.abort();
   }, [uid, liveCount]);
-  return recorded;
+  return recordedEvents;
 }
 
 function toEventLine(object: JsonObject): EventLine {

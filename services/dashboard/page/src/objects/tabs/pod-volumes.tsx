@@ -16,9 +16,9 @@ const attachmentKind = { group: 'storage.k8s.io', resource: 'volumeattachments' 
  */
 export function PodVolumes({ pod }: { readonly pod: Pod }) {
   const { namespace = '', uid } = pod.metadata;
-  const [{ chains, problem }, setState] = useState<{ chains: ClaimChain[]; problem: string }>({
+  const [{ chains, errorMessage }, setState] = useState<{ chains: ClaimChain[]; errorMessage: string }>({
     chains: [],
-    problem: '',
+    errorMessage: '',
   });
   useEffect(() => {
     const unmounted = new AbortController();
@@ -31,11 +31,11 @@ export function PodVolumes({ pod }: { readonly pod: Pod }) {
           volumes: await listItems('/api/v1/persistentvolumes'),
           attachments: await listItems('/apis/storage.k8s.io/v1/volumeattachments'),
         });
-        setState({ chains, problem: '' });
+        setState({ chains, errorMessage: '' });
       } catch (error) {
         if (unmounted.signal.aborted) return;
         if (!(error instanceof ApiError) && !(error instanceof TypeError)) throw error;
-        setState({ chains: [], problem: `The volumes could not be loaded: ${error.message}` });
+        setState({ chains: [], errorMessage: `The volumes could not be loaded: ${error.message}` });
       }
     };
     const stop = poll(refresh, pollMs);
@@ -47,7 +47,7 @@ export function PodVolumes({ pod }: { readonly pod: Pod }) {
   return (
     <section>
       <h3>Volumes</h3>
-      {problem === '' ? null : <p class="muted">{problem}</p>}
+      {errorMessage === '' ? null : <p class="muted">{errorMessage}</p>}
       <ul class="pod-findings" aria-label="Volumes">
         {chains.map((chain) => (
           <Claim key={chain.name} chain={chain} namespace={namespace} node={pod.spec?.nodeName ?? ''} />

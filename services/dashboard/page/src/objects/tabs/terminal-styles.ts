@@ -17,8 +17,8 @@ export function withConstructedStyles(openTerminal: () => void): { dispose(): vo
     return element;
   };
   const originalCreateElement = document.createElement.bind(document);
-  const replaced = (name: string) => (name === 'style' ? styleElement() : originalCreateElement(name));
-  Object.defineProperty(document, 'createElement', { value: replaced, configurable: true });
+  const patchedCreateElement = (name: string) => (name === 'style' ? styleElement() : originalCreateElement(name));
+  Object.defineProperty(document, 'createElement', { value: patchedCreateElement, configurable: true });
   try {
     openTerminal();
   } finally {

@@ -12,7 +12,7 @@ import { objectLink } from '../places.js';
 const refreshMs = 10_000;
 /** At most this many objects of each kind are listed. Any further objects are missing from the tree. */
 const objectsMax = 5_000;
-const requestsMax = 4;
+const concurrentRequestsMax = 4;
 
 interface SummarizedObject extends OwnedObject {
   /** A few cells of the apiserver's columns: `Running`, `2/2`. */
@@ -118,7 +118,7 @@ async function listCandidates(
   const forbiddenResources: string[] = [];
   const failedResources: string[] = [];
   const work = kindsToList.values();
-  const reader = async () => {
+  const drainQueue = async () => {
     for (const kind of work) {
       try {
         objects.push(...(await readKind(kind, scope, signal)));
@@ -129,7 +129,7 @@ async function listCandidates(
       }
     }
   };
-  await Promise.all(Array.from({ length: requestsMax }, reader));
+  await Promise.all(Array.from({ length: concurrentRequestsMax }, drainQueue));
   return { objects, forbiddenResources, failedResources };
 }
 

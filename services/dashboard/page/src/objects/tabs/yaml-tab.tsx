@@ -93,7 +93,7 @@ function Editor(props: {
   readonly onClose: (traceId: string | undefined) => void;
 }) {
   const { objectRef, edit, latestObject } = props;
-  const [response, setResponse] = useState<SaveResult>({ kind: 'none' });
+  const [saveResult, setResponse] = useState<SaveResult>({ kind: 'none' });
   const [isBusy, setBusy] = useState(false);
   const send = async (dryRun: boolean) => {
     setBusy(true);
@@ -120,7 +120,7 @@ function Editor(props: {
       setBusy(false);
     }
   };
-  const isChecked = response.kind === 'checked' && response.text === edit.text;
+  const isChecked = saveResult.kind === 'checked' && saveResult.text === edit.text;
   return (
     <div class="o-editor">
       <div class="o-bar">
@@ -151,27 +151,27 @@ function Editor(props: {
           onInput={(event) => props.onText(event.currentTarget.value)}
         />
         <div class="o-answer" aria-live="polite">
-          {response.kind === 'none' ? (
+          {saveResult.kind === 'none' ? (
             <p class="o-note">
               “Check” shows how the apiserver would change the object, without storing anything.
             </p>
           ) : null}
-          {response.kind === 'checked' ? (
+          {saveResult.kind === 'checked' ? (
             <>
               <p class="o-note">
                 {isChecked
                   ? 'The apiserver accepts the change. The difference:'
                   : 'You edited the YAML after the last check. Check it again.'}
               </p>
-              <DiffText before={yamlForDiff(latestObject)} after={yamlForDiff(response.dryRunResult)} />
+              <DiffText before={yamlForDiff(latestObject)} after={yamlForDiff(saveResult.dryRunResult)} />
             </>
           ) : null}
-          {response.kind === 'refused' ? (
+          {saveResult.kind === 'refused' ? (
             <p class="o-error" role="alert">
-              {response.message}
+              {saveResult.message}
             </p>
           ) : null}
-          {response.kind === 'conflict' ? <Conflict {...props} message={response.message} /> : null}
+          {saveResult.kind === 'conflict' ? <Conflict {...props} message={saveResult.message} /> : null}
         </div>
       </div>
     </div>
@@ -188,7 +188,7 @@ function Conflict(props: {
   const { edit, latestObject, message } = props;
   const version = (object: JsonObject) =>
     String(isObject(object.metadata) ? object.metadata.resourceVersion : '');
-  const rebased = edit.text.replace(
+  const rebasedYaml = edit.text.replace(
     /^( {2}resourceVersion: ).*$/m,
     (_line, prefix: string) => `${prefix}"${version(latestObject)}"`,
   );
@@ -207,7 +207,7 @@ function Conflict(props: {
         >
           Discard mine and start from theirs
         </button>
-        <button type="button" class="button" onClick={() => props.onEdit({ base: latestObject, text: rebased })}>
+        <button type="button" class="button" onClick={() => props.onEdit({ base: latestObject, text: rebasedYaml })}>
           Keep mine and overwrite theirs
         </button>
       </div>

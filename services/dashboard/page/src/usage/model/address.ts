@@ -80,7 +80,7 @@ export function periodOf({ sinceMs, untilMs, last }: UsageViewState, nowMs: numb
   return { sinceMs: Math.max(0, startMs), untilMs: endMs };
 }
 
-export function queryOf(state: UsageViewState): UsageQuery {
+export function toUsageQuery(state: UsageViewState): UsageQuery {
   const { scope, node, namespace, workload, pod, component, by, top } = state;
   if (scope === 'pods') return { scope, name: pod, node, namespace, workload, by, top, limit: topPods };
   return { scope, name: scope === 'nodes' ? node : component, limit: seriesMax };

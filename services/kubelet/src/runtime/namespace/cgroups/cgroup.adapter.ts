@@ -17,7 +17,7 @@ export const podPidsMax = 4_096;
  * The number of attempts to remove a busy cgroup, which take 10 s in total. A loaded machine can be slow to
  * reap exited processes.
  */
-const removeAttempts = 400;
+const removeAttemptsMax = 400;
 
 /** The default for container records that an older kubelab version wrote without resource limits. */
 export const unlimited: LinuxContainerResources = {
@@ -170,7 +170,7 @@ export class Cgroups {
   /** Reads the container's CPU time, memory working set and process count. */
   async use(pod: string, container: string): Promise<CgroupUsage> {
     const read = (file: string) => this.#read(pod, container, file);
-    const processes = (await this.pids(pod, container)).length;
+    const processes = (await this.listPids(pod, container)).length;
     const isVersion1 = this.version === 1;
     const total = Number(await read(isVersion1 ? 'memory.usage_in_bytes' : 'memory.current'));
     // The working set as cAdvisor computes it: without pages that can be reclaimed immediately.
@@ -193,27 +193,27 @@ export class Cgroups {
    * Reads pressure stall information (PSI). Omit `container` for the pod's cgroup, and both arguments for the
    * node's cgroup.
    */
-  pressure(pod = '.', container = '.'): Promise<Pressure> {
+  readPressure(pod = '.', container = '.'): Promise<Pressure> {
     return readCgroupPressure((file) => this.#read(pod, container, file));
   }
 
-  async pids(pod: string, container: string): Promise<number[]> {
+  async listPids(pod: string, container: string): Promise<number[]> {
     return (await this.#read(pod, container, 'cgroup.procs')).split('\n').slice(0, -1).map(Number);
   }
 
   /** Removes the group of a pod or container, whose processes must have exited. Idempotent. */
   async remove(pod: string, container?: string): Promise<void> {
     const relativePath = container === undefined ? pod : `${pod}/${container}`;
-    await this.#removeEverywhere(`${this.#name}/${relativePath}`);
+    await this.#removeFromAllHierarchies(`${this.#name}/${relativePath}`);
   }
 
   /** Removes all groups of this node. Idempotent. */
   async removeAll(): Promise<void> {
-    await this.#removeEverywhere(this.#name);
+    await this.#removeFromAllHierarchies(this.#name);
   }
 
   /** With version 1, runc also creates the group in hierarchies that this class does not use. */
-  async #removeEverywhere(group: string): Promise<void> {
+  async #removeFromAllHierarchies(group: string): Promise<void> {
     const entries = this.version === 2 ? [] : await readdir(mountPoint, { withFileTypes: true });
     const hierarchies = entries
       .filter((entry) => entry.isDirectory())
@@ -238,7 +238,7 @@ export class Cgroups {
         return;
       } catch (error) {
         if (codeOf(error) === 'ENOENT') return;
-        if (codeOf(error) !== 'EBUSY' || attempt === removeAttempts) throw error;
+        if (codeOf(error) !== 'EBUSY' || attempt === removeAttemptsMax) throw error;
         await killAll(directory);
         await this.#sleep(25);
       }

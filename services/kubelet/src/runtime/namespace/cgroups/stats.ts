@@ -1,7 +1,7 @@
 import { readInterfaces } from '../../../machine/interfaces.adapter.js';
 import type { ContainerFile } from '../../container-file.js';
 import type { ContainerStats, PodSandboxStats, StatsRequest } from '../../cri-stats.js';
-import { processDetails } from '../../process/details.adapter.js';
+import { readProcessDetails } from '../../process/details.adapter.js';
 import { cgroupNameOf } from '../container.js';
 import type { SandboxFile } from '../records.js';
 import { type Cgroups, unlimited } from './cgroup.adapter.js';
@@ -12,14 +12,14 @@ export async function readCgroupStats(
   containers: readonly (readonly [id: string, file: ContainerFile])[],
   { withDetails = false, withPressure = false }: StatsRequest,
 ): Promise<ContainerStats[]> {
-  const nodePressure = withPressure && cgroups.version === 2 ? await cgroups.pressure() : undefined;
+  const nodePressure = withPressure && cgroups.version === 2 ? await cgroups.readPressure() : undefined;
   return Promise.all(
     containers.map(async ([id, { config, podSandboxId }]) => {
       const cgroupName = cgroupNameOf(config);
       const pressure = nodePressure && {
         node: nodePressure,
-        pod: await cgroups.pressure(podSandboxId),
-        container: await cgroups.pressure(podSandboxId, cgroupName),
+        pod: await cgroups.readPressure(podSandboxId),
+        container: await cgroups.readPressure(podSandboxId, cgroupName),
       };
       const stats = {
         id,
@@ -31,8 +31,8 @@ export async function readCgroupStats(
       if (!withDetails) return stats;
       const { memoryLimitInBytes, ...cpuLimits } = config.linux?.resources ?? unlimited;
       // The cgroups have no I/O controller, so the I/O metrics come from the processes.
-      const { threads, readBytes, writtenBytes } = await processDetails(
-        await cgroups.pids(podSandboxId, cgroupName),
+      const { threads, readBytes, writtenBytes } = await readProcessDetails(
+        await cgroups.listPids(podSandboxId, cgroupName),
       );
       const details = {
         threads,

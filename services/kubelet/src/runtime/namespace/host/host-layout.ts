@@ -49,13 +49,13 @@ export async function inspectHostLayout(
   const [overlayOptions, secret, mounts, top] = await Promise.all([
     tryOverlay(world, launcher, scratch),
     // Skip the rest of /usr: it takes seconds to search, and contains only public files from packages.
-    privateFiles(world, { configuration: '/etc', programs: ['/opt', '/usr/local'], neededPaths: extraFolders }),
+    findPrivateFiles(world, { configuration: '/etc', programs: ['/opt', '/usr/local'], neededPaths: extraFolders }),
     readMountTable(),
     listFolderEntries('/'),
   ]);
   const sharedEntries = top.filter(({ path }) => sharedFolders.includes(path));
   const parts = await Promise.all(
-    sharedEntries.map((entry) => partsOf(entry, mounts, overlayOptions !== undefined)),
+    sharedEntries.map((entry) => planHostParts(entry, mounts, overlayOptions !== undefined)),
   );
   const extraParts = extraFolders
     .filter((path) => !sharedEntries.some((entry) => isWithin(path, entry.path)))
@@ -68,7 +68,7 @@ export async function inspectHostLayout(
  * and in a user namespace the kernel rejects a layer that has any. So a folder with mounts, like /usr in WSL,
  * is split into its entries. Entries that contain mounts are read-only.
  */
-async function partsOf(
+async function planHostParts(
   entry: FolderEntry,
   mounts: readonly MountEntry[],
   hasOverlay: boolean,
@@ -107,7 +107,7 @@ async function tryOverlay(world: World, launcher: Launcher, scratch: string): Pr
  * Finds what other users may not read: files and folders in `configuration`, such as /etc/shadow and servers'
  * keys, and folders in `programs`. The paths in `neededPaths` stay visible.
  */
-export async function privateFiles(
+export async function findPrivateFiles(
   world: World,
   where: {
     readonly configuration: string;

@@ -5,7 +5,7 @@ import { findProgramIn } from '@kubelab/world';
 import { runScriptFile, systemPath } from '../shell.js';
 
 /** The programs that the namespace runtime needs, each with its package in Debian. */
-const packageOf = {
+const packagesByProgram = {
   ip: 'iproute2',
   unshare: 'util-linux',
   nsenter: 'util-linux',
@@ -19,8 +19,8 @@ const packageOf = {
   tar: 'tar',
 };
 /** The Debian package of each program that containers need. */
-export const neededPackages: Readonly<Record<string, string>> = packageOf;
-export const neededPrograms: readonly string[] = Object.keys(packageOf);
+export const neededPackages: Readonly<Record<string, string>> = packagesByProgram;
+export const neededPrograms: readonly string[] = Object.keys(packagesByProgram);
 
 /**
  * The checks of assets/preflight.sh:
@@ -42,7 +42,7 @@ export async function findProgram({ disk }: Pick<World, 'disk'>, name: string): 
  */
 export async function missingPrograms(world: Pick<World, 'disk'>): Promise<string[]> {
   if (!(await world.disk.exists('/proc/self/ns'))) return ['Linux'];
-  const lines = Object.entries(packageOf).map(async ([name, debianPackage]) =>
+  const lines = Object.entries(packagesByProgram).map(async ([name, debianPackage]) =>
     (await findProgram(world, name)) === undefined ? [`the program ${name} (Debian: ${debianPackage})`] : [],
   );
   return (await Promise.all(lines)).flat();
@@ -55,7 +55,7 @@ export async function unmetRequirements(world: World, checks: readonly Preflight
 }
 
 /** Returns whether a seccomp filter, such as Docker's, forbids pivot_root(2). */
-export async function refusesPivotRoot(world: World): Promise<boolean> {
+export async function isPivotRootForbidden(world: World): Promise<boolean> {
   return (await runScriptFile(world, 'try-pivot-root.sh', [], 'trying pivot_root')).trim() === 'refused';
 }
 

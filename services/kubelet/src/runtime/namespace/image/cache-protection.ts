@@ -2,7 +2,7 @@ import type { StageStep } from '@kubelab/launcher';
 import type { World } from '@kubelab/world';
 import { isWithin } from '../../../machine/mount-table.adapter.js';
 import type { Mount } from '../../cri.js';
-import { resolvedWithin } from './within.adapter.js';
+import { resolveInRoot } from './within.adapter.js';
 
 /**
  * Makes the folders of the image cache read-only for a container. A volume that contains a cache folder is
@@ -18,10 +18,10 @@ export async function protectCache(
   const protectedMounts = [...mounts];
   for (const folder of cachedFolders) {
     if (!(await disk.exists(folder))) continue;
-    const cachePath = await resolvedWithin('', folder);
+    const cachePath = await resolveInRoot('', folder);
     steps.push({ type: 'bind', at: cachePath, source: cachePath }, { type: 'readOnly', at: cachePath });
     for (const [index, mount] of mounts.entries()) {
-      if (isWithin(await resolvedWithin('', mount.hostPath), cachePath))
+      if (isWithin(await resolveInRoot('', mount.hostPath), cachePath))
         protectedMounts[index] = { ...mount, readonly: true };
     }
   }

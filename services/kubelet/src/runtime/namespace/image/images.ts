@@ -89,7 +89,7 @@ export class NamespaceImages {
    * Returns the image if it is on this machine, or else its stand-in. Unpacks it if needed, so that it can
    * run. Rejects with RuntimeError if it is damaged.
    */
-  async present(reference: string): Promise<Image | undefined> {
+  async findLocal(reference: string): Promise<Image | undefined> {
     return this.#withRuntimeErrors(async () => {
       const [storeEntry, catalogueImage] = await Promise.all([
         this.#store.find(qualifiedNameOf(reference)),
@@ -139,19 +139,19 @@ export class NamespaceImages {
   }
 
   async #toRunnableImage({ config: { config = {} }, layers, layout, imageRef }: ImageFiles): Promise<Image> {
-    const pairs = (config.Env ?? []).map((pair) => {
+    const envEntries = (config.Env ?? []).map((pair) => {
       const separatorIndex = pair.indexOf('=');
       return [pair.slice(0, separatorIndex), pair.slice(separatorIndex + 1)] as const;
     });
     return {
       entrypoint: config.Entrypoint ?? [],
       cmd: config.Cmd ?? [],
-      env: Object.fromEntries(pairs),
+      env: Object.fromEntries(envEntries),
       workingDir: config.WorkingDir ?? '',
       user: config.User ?? '',
       stopSignal: config.StopSignal ?? '',
       volumes: Object.keys(config.Volumes ?? {}),
-      rootfs: await this.unpacked.rootOf(layers, { layout }),
+      rootfs: await this.unpacked.ensureRootfs(layers, { layout }),
       ...(imageRef === undefined ? {} : { imageRef }),
       sizeBytes: layers.reduce((sum, layer) => sum + layer.sizeBytes, 0),
     };
@@ -177,7 +177,7 @@ export class NamespaceImages {
         if (hasStandIn) unreachable = await this.#findUnreachableReason(reference, credentials, registries);
         if (unreachable === undefined) await this.#fetch(reference, credentials, registries);
       }
-      const image = await this.present(reference);
+      const image = await this.findLocal(reference);
       if (image !== undefined) return unreachable === undefined ? image : { ...image, unreachable };
     } catch (error) {
       const isExpected = [RuntimeError, RegistryError, DiskError].some((type) => error instanceof type);
@@ -191,7 +191,7 @@ export class NamespaceImages {
 
   #findUnreachableReason(name: string, credentials: Credentials | undefined, registries: RegistrySettings) {
     const reference = parseReference(name);
-    return this.#outages.reason(reference.registry, async () => {
+    return this.#outages.unreachableReason(reference.registry, async () => {
       const http = createHttp(registries);
       try {
         return await whyUnreachable(
@@ -216,7 +216,7 @@ export class NamespaceImages {
       const options = { ...registries, world, store: this.#store, http, architecture, credentials, onDownloadStart };
       await pullImage(options, parseReference(reference));
       await unpacked;
-      const image = await this.present(reference);
+      const image = await this.findLocal(reference);
       if (image?.rootfs !== undefined) await recordPull(world, image, credentials);
     } finally {
       http.close();
@@ -228,7 +228,7 @@ export class NamespaceImages {
     await waitForBlob(config);
     const imageConfig = await this.#store.readJson<ImageConfig>(config.digest);
     const imageLayers = layersOf(layers, imageConfig, (digest) => this.#store.blobPath(digest));
-    await this.unpacked.rootOf(imageLayers, {
+    await this.unpacked.ensureRootfs(imageLayers, {
       waitForBlob: ({ digest, sizeBytes }) => waitForBlob({ digest, size: sizeBytes }),
     });
   }
@@ -243,8 +243,8 @@ export class NamespaceImages {
   }
 
   /** Returns the progress of an image's pull, even if another process is pulling it. */
-  async progress(reference: string): Promise<PullProgress | undefined> {
-    return (await this.#store.pulls()).find(({ name }) => name === qualifiedNameOf(reference));
+  async pullProgress(reference: string): Promise<PullProgress | undefined> {
+    return (await this.#store.listPulls()).find(({ name }) => name === qualifiedNameOf(reference));
   }
 
   /**
@@ -254,7 +254,7 @@ export class NamespaceImages {
    */
   async collectGarbage(isDiskFull: () => Promise<boolean>): Promise<void> {
     const store = this.#store;
-    if ((await store.pulls()).length > 0) return; // A running pull has layers that belong to no image yet.
+    if ((await store.listPulls()).length > 0) return; // A running pull has layers that belong to no image yet.
     const listStoredLayers = async () => Promise.all((await store.list()).map((image) => this.#layersOf(image)));
     await this.unpacked.collectGarbage(await listStoredLayers(), { includesLayouts: false });
     if (!(await isDiskFull())) return;

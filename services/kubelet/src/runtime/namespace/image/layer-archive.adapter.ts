@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { crc32 } from 'node:zlib';
-import { decompress, isCompressed, releaseBuffers, TarError } from '@kubelab/registry';
+import { decompress, isCompressed, recordProcessedBytes, TarError } from '@kubelab/registry';
 
 export interface Layer {
   readonly blobPath: string;
@@ -20,7 +20,7 @@ export interface Layer {
   readonly checksum?: number | undefined;
 }
 
-const readBytes = 512 * 1024;
+const readBufferBytes = 512 * 1024;
 /**
  * The size of the yielded pieces. A piece fits in the pipe buffer, so `tar` can extract it while the next
  * piece is hashed.
@@ -40,7 +40,7 @@ export async function* verifiedArchive(layer: Layer): AsyncGenerator<Buffer> {
   let actualChecksum = 0;
   async function* readBlob(): AsyncGenerator<Buffer> {
     let isFirstChunk = true;
-    for await (const chunk of createReadStream(layer.blobPath, { highWaterMark: readBytes })) {
+    for await (const chunk of createReadStream(layer.blobPath, { highWaterMark: readBufferBytes })) {
       // An uncompressed blob is the archive itself, so one check covers both digests.
       if (isFirstChunk && diffId === digest && !isCompressed(chunk)) archiveHash = undefined;
       isFirstChunk = false;
@@ -55,7 +55,7 @@ export async function* verifiedArchive(layer: Layer): AsyncGenerator<Buffer> {
       archiveHash?.update(piece);
       yield piece;
     }
-    releaseBuffers(chunk.length);
+    recordProcessedBytes(chunk.length);
   }
   const isIntact = blobHash ? digest.endsWith(`:${blobHash.digest('hex')}`) : actualChecksum === checksum;
   if (!isIntact) throw new TarError('its blob is damaged');

@@ -9,7 +9,7 @@ import { RuntimeError } from '../../cri.js';
 import { toolCommand, toolsMountPoint } from '../host/tools.js';
 import { scriptPath, systemPath } from '../shell.js';
 import { type Layer, verifiedArchive } from './layer-archive.adapter.js';
-import { pathWithin } from './within.adapter.js';
+import { hostPathInRoot } from './within.adapter.js';
 
 /** How many more files and bytes an image may unpack. Each applied layer reduces the budget. */
 export interface UnpackBudget {
@@ -31,7 +31,7 @@ const whiteoutPrefix = '.wh.';
 const opaqueWhiteout = '.wh..wh..opq';
 /** Metadata of AUFS, which introduced whiteouts. These entries are not part of the image's files. */
 const whiteoutMeta = '.wh..wh.';
-const reserved = toolsMountPoint.slice(1);
+const reservedName = toolsMountPoint.slice(1);
 
 const extractCommand = [
   ...toolCommand('tar'),
@@ -89,7 +89,7 @@ async function* readCheckedEntries(layer: Layer, budget: UnpackBudget): Entries 
       budget.bytes -= entry.sizeBytes + entry.header.length - headerBytes;
       if (budget.entries < 0) throw new TarError('the image has too many files');
       if (budget.bytes < 0) throw new TarError('the image is too large when unpacked');
-      if (entry.path.split('/')[0] === reserved) throw new TarError(`${toolsMountPoint} is reserved`);
+      if (entry.path.split('/')[0] === reservedName) throw new TarError(`${toolsMountPoint} is reserved`);
     }
     yield entry;
   }
@@ -102,7 +102,7 @@ async function* readCheckedEntries(layer: Layer, budget: UnpackBudget): Entries 
  */
 async function extractOverLowerLayers(target: ExtractTarget, entries: Entries): Promise<void> {
   const lowerLayers = new LowerLayers(target.root);
-  async function* removingReplaced(): Entries {
+  async function* removeReplacedFiles(): Entries {
     for await (const entry of entries) {
       if (!Buffer.isBuffer(entry)) await lowerLayers.removeReplaced(entry);
       yield entry;
@@ -111,7 +111,7 @@ async function extractOverLowerLayers(target: ExtractTarget, entries: Entries): 
   const path = `${target.root}.layer`;
   try {
     await pipeline(
-      filterArchive(removingReplaced()),
+      filterArchive(removeReplacedFiles()),
       createWriteStream(path, { highWaterMark: 1024 * 1024 }),
     );
     const file = await open(path);
@@ -164,7 +164,7 @@ class LowerLayers {
 
   async #resolveFolder(folder: string): Promise<Buffer | undefined> {
     if (this.#cachedFolder?.path !== folder)
-      this.#cachedFolder = { path: folder, hostPath: await pathWithin(this.#root, folder) };
+      this.#cachedFolder = { path: folder, hostPath: await hostPathInRoot(this.#root, folder) };
     return this.#cachedFolder.hostPath;
   }
 

@@ -38,7 +38,7 @@ export function layersOf(
   }));
 }
 
-const refName = 'org.opencontainers.image.ref.name';
+const refNameAnnotation = 'org.opencontainers.image.ref.name';
 /** Returns the tag: `name:1.2` -> `1.2`, or `latest` if there is none. */
 export function imageTag(reference: string): string {
   const [withoutDigest = ''] = reference.split('@');
@@ -64,10 +64,10 @@ export function chooseManifest(
   if (digest !== undefined) return manifests.find((manifest) => manifest.digest === digest);
   const tag = imageTag(reference);
   const tagged = manifests.filter(({ annotations }) => {
-    const name = annotations?.[refName];
+    const name = annotations?.[refNameAnnotation];
     return name === tag || (name?.includes('/') === true && imageTag(name) === tag);
   });
-  const untagged = manifests.every(({ annotations }) => annotations?.[refName] === undefined);
+  const untagged = manifests.every(({ annotations }) => annotations?.[refNameAnnotation] === undefined);
   const candidates = tagged.length > 0 ? tagged : untagged ? manifests : [];
   return candidates.find(
     ({ platform }) =>

@@ -1,9 +1,9 @@
 import type { Clock } from '@kubelab/world';
 
 /** A failed check that takes longer than this is remembered, because it would delay each pod's start. */
-const quickMsMax = 100;
+const fastFailureMsMax = 100;
 /** An outage is forgotten after this time without a check, because the network may have changed. */
-const rememberedMs = 600_000;
+const outageTtlMs = 600_000;
 
 interface Outage {
   readonly reason: string;
@@ -31,9 +31,9 @@ export class RegistryOutages {
    * Returns why the registry cannot be reached, or undefined if it can. If an outage is remembered, returns
    * its reason immediately, and runs `checkRegistry` in the background to refresh the cache.
    */
-  async reason(registry: string, checkRegistry: () => Promise<string | undefined>): Promise<string | undefined> {
+  async unreachableReason(registry: string, checkRegistry: () => Promise<string | undefined>): Promise<string | undefined> {
     const outage = this.#outages.get(registry);
-    if (outage === undefined || this.#clock.monotonicMs() - outage.checkedAtMs > rememberedMs)
+    if (outage === undefined || this.#clock.monotonicMs() - outage.checkedAtMs > outageTtlMs)
       return this.#checkAndRecord(registry, checkRegistry);
     if (!outage.isChecking) {
       outage.isChecking = true;
@@ -48,7 +48,7 @@ export class RegistryOutages {
     const startedMs = this.#clock.monotonicMs();
     const reason = await checkRegistry();
     const checkedAtMs = this.#clock.monotonicMs();
-    if (reason === undefined || checkedAtMs - startedMs <= quickMsMax) this.#outages.delete(registry);
+    if (reason === undefined || checkedAtMs - startedMs <= fastFailureMsMax) this.#outages.delete(registry);
     else this.#outages.set(registry, { reason, checkedAtMs, isChecking: false });
     return reason;
   }

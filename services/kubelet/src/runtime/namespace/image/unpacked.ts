@@ -97,7 +97,7 @@ export class UnpackedImages {
    * Returns the root directory of an image, and unpacks it if no node has done that. Rejects with
    * RuntimeError if it is damaged or not supported.
    */
-  async rootOf(layers: readonly Layer[], options: UnpackOptions = {}): Promise<string> {
+  async ensureRootfs(layers: readonly Layer[], options: UnpackOptions = {}): Promise<string> {
     const trees = retainedLayerIndexes(layers).map((index) => layers.slice(0, index + 1));
     return `${await this.#ensureTree(trees.reverse(), 0, options)}/rootfs`;
   }
@@ -116,21 +116,21 @@ export class UnpackedImages {
     const cache = options.layout === undefined ? await this.#store.cache() : undefined;
     if (lowerLayers !== undefined) await cache?.touch(treeKey(lowerLayers));
     if (cache !== undefined && (await cache.touch(treeKey(layers)))) {
-      await this.#createTree(folder, (partial) => restoreTree(world, { cache, layers, folder: partial }));
+      await this.#createTree(folder, (stagingFolder) => restoreTree(world, { cache, layers, folder: stagingFolder }));
       if (await world.disk.exists(folder)) return folder;
     }
     const lowerTreeFolder = lowerLayers && (await this.#ensureTree(trees, depth + 1, options));
-    await this.#createTree(folder, async (partial) => {
-      const treeRecord = await this.#unpack(partial, { lowerTreeFolder, layers: layers.slice(lowerLayers?.length), ...options });
+    await this.#createTree(folder, async (stagingFolder) => {
+      const treeRecord = await this.#unpack(stagingFolder, { lowerTreeFolder, layers: layers.slice(lowerLayers?.length), ...options });
       if (cache !== undefined && depth < cachedTreesPerImage)
-        await saveTree(world, { cache, layers, folder: partial }, treeRecord);
+        await saveTree(world, { cache, layers, folder: stagingFolder }, treeRecord);
       return treeRecord;
     });
     return folder;
   }
 
   /** Creates the folder of a tree, unless another node has already created it or `fill` returns undefined. */
-  #createTree(folder: string, fill: (partial: string) => Promise<UnpackedFile | undefined>): Promise<void> {
+  #createTree(folder: string, fill: (stagingFolder: string) => Promise<UnpackedFile | undefined>): Promise<void> {
     const { disk } = this.#world;
     const partial = `${folder}.new`;
     return this.#store.withLock(lockNameOf(folder), async () => {
@@ -153,11 +153,11 @@ export class UnpackedImages {
   }
 
   async #unpack(
-    partial: string,
+    stagingFolder: string,
     source: UnpackOptions & { readonly lowerTreeFolder: string | undefined; readonly layers: readonly Layer[] },
   ): Promise<UnpackedFile> {
     const { lowerTreeFolder, layers, layout, waitForBlob } = source;
-    const root = `${partial}/rootfs`;
+    const root = `${stagingFolder}/rootfs`;
     const used =
       lowerTreeFolder === undefined ? undefined : await readRecord<UnpackedFile>(this.#world, `${lowerTreeFolder}/image.json`);
     const { entries = 0, bytes = 0 } = used ?? {};

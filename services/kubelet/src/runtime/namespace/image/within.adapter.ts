@@ -21,7 +21,7 @@ const bytesOf = (path: string) => Buffer.from(path, 'latin1');
  * are kept as they are. The result is valid only while no other process changes links below `root`. Returns
  * undefined if links form a cycle.
  */
-export async function pathWithin(root: string, path: string): Promise<Buffer | undefined> {
+export async function hostPathInRoot(root: string, path: string): Promise<Buffer | undefined> {
   const top = Buffer.from(root).toString('latin1');
   const remainingParts = path.split('/').reverse();
   let resolvedParts: string[] = [];
@@ -47,20 +47,20 @@ export async function pathWithin(root: string, path: string): Promise<Buffer | u
 }
 
 /** Resolves the symlinks of a path as the container would. The root '' means the host's root. */
-export async function resolvedWithin(root: string, path: string): Promise<string> {
-  const hostPath = await pathWithin(root, Buffer.from(path).toString('latin1')).catch((error) => {
+export async function resolveInRoot(root: string, path: string): Promise<string> {
+  const hostPath = await hostPathInRoot(root, Buffer.from(path).toString('latin1')).catch((error) => {
     if (codeOf(error) !== 'EACCES') throw error;
   });
   return hostPath?.toString().slice(root.length) || path;
 }
 
-/** Like `resolvedWithin`, but returns undefined if the image has no folder there. */
+/** Like `resolveInRoot`, but returns undefined if the image has no folder there. */
 export async function resolveFolderInRoot(root: string, path: string): Promise<string | undefined> {
-  const resolved = await resolvedWithin(root, path);
-  const stats = await lstat(`${root}${resolved}`).catch((error) => {
+  const resolvedPath = await resolveInRoot(root, path);
+  const stats = await lstat(`${root}${resolvedPath}`).catch((error) => {
     if (!isMissing(error)) throw error;
   });
-  return stats?.isDirectory() === true ? resolved : undefined;
+  return stats?.isDirectory() === true ? resolvedPath : undefined;
 }
 
 async function readLinkTarget(path: string): Promise<string | undefined> {
@@ -78,7 +78,7 @@ async function readLinkTarget(path: string): Promise<string | undefined> {
  * device, or is larger than 1 MiB.
  */
 export async function textWithin(root: string, path: string): Promise<string> {
-  const hostPath = await pathWithin(root, path);
+  const hostPath = await hostPathInRoot(root, path);
   if (hostPath === undefined) return '';
   try {
     // O_NONBLOCK, because opening a pipe would otherwise wait for a writer.

@@ -6,7 +6,7 @@ import { runScriptFile } from '../shell.js';
  * Returns why nftables cannot filter the connections of pods on this machine, or undefined if filtering
  * works.
  */
-export async function packetFilterProblem(world: World): Promise<string | undefined> {
+export async function findPacketFilterProblem(world: World): Promise<string | undefined> {
   try {
     return (await runScriptFile(world, 'try-packet-filter.sh', [], 'nft')).trim() || undefined;
   } catch (error) {
